@@ -22,7 +22,7 @@ public static class PostgresElectionExtensions
         this ElectionBuilder election, NpgsqlDataSource? dataSource = null, int lockSessions = 0)
     {
         ArgumentNullException.ThrowIfNull(election);
-        PostgresStore.RefuseLockSessions(lockSessions);
+        PostgresStore.CheckLockSessions(lockSessions);
         return Share(election, dataSource, null, services => dataSource ?? services.GetRequiredService<NpgsqlDataSource>());
     }
 

@@ -41,66 +41,27 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             SELECT position FROM election_log WHERE election = $1 AND log = $2 ORDER BY position DESC OFFSET $3 LIMIT 1)
         """;
 
-    public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
-        string election, string prefix, CancellationToken cancellationToken) =>
-        pool.RunAsync<IReadOnlyDictionary<string, string>>(
-            async (connection, cancellation) =>
-            {
-                await using var read = new NpgsqlCommand(
-                    "SELECT key, value FROM election_ledger WHERE election = $1 AND starts_with(key, $2)", connection);
-                read.Parameters.With(election).With(prefix);
-                await using var reader = await read.ExecuteReaderAsync(cancellation);
-                var values = new Dictionary<string, string>(StringComparer.Ordinal);
-                while (await reader.ReadAsync(cancellation))
-                    values.Add(reader.GetString(0), reader.GetString(1));
-                return values;
-            },
-            cancellationToken);
+    private const string Read = "SELECT key, value FROM election_ledger WHERE election = $1 AND starts_with(key, $2)";
+    private const string ReadLog = "SELECT entry FROM election_log WHERE election = $1 AND log = $2 ORDER BY position";
 
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
-    {
-        var write = new NpgsqlBatchCommand(Write);
-        write.Parameters.WithTerm(term).With(key).With(value);
-        return RunFencedAsync(term, [write], cancellationToken);
-    }
+    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
+        (await pool.QueryAsync(() => [Sql.Of(Read, election, prefix)], row => (row.GetString(0), row.GetString(1)), cancellationToken)).ToDictionary();
+
+    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
+        RunFencedAsync(term, () => [Sql.Under(term, Write, key, value)], cancellationToken);
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
-        var append = new NpgsqlBatchCommand(Append);
-        append.Parameters.WithTerm(term).With(log).With(entry);
-        var trim = new NpgsqlBatchCommand(Trim);
-        trim.Parameters.With(term.Election).With(log).With((long)keep);
-        return RunFencedAsync(term, [append, trim], cancellationToken);
+        return RunFencedAsync(term, () => [Sql.Under(term, Append, log, entry), Sql.Of(Trim, term.Election, log, (long)keep)], cancellationToken);
     }
 
-    public ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        pool.RunAsync<IReadOnlyList<string>>(
-            async (connection, cancellation) =>
-            {
-                await using var read = new NpgsqlCommand(
-                    "SELECT entry FROM election_log WHERE election = $1 AND log = $2 ORDER BY position", connection);
-                read.Parameters.With(election).With(log);
-                await using var reader = await read.ExecuteReaderAsync(cancellation);
-                var entries = new List<string>();
-                while (await reader.ReadAsync(cancellation))
-                    entries.Add(reader.GetString(0));
-                return entries;
-            },
-            cancellationToken);
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
+        await pool.QueryAsync(() => [Sql.Of(ReadLog, election, log)], row => row.GetString(0), cancellationToken);
 
-    private async ValueTask RunFencedAsync(Term term, NpgsqlBatchCommand[] commands, CancellationToken cancellationToken)
+    private async ValueTask RunFencedAsync(Term term, Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken)
     {
-        var accepted = await pool.RunAsync(
-            async (connection, cancellation) =>
-            {
-                await using var batch = new NpgsqlBatch(connection);
-                foreach (var command in commands)
-                    batch.BatchCommands.Add(command);
-                return (long)(await batch.ExecuteScalarAsync(cancellation))!;
-            },
-            cancellationToken);
-        if (accepted == 0)
+        if (await pool.QueryAsync(statements, row => row.GetInt64(0), cancellationToken) is not [1])
             throw new StaleTermException(term);
     }
 }

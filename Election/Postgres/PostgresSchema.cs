@@ -1,4 +1,5 @@
 using System.Data;
+using System.Globalization;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
@@ -7,146 +8,92 @@ namespace AspireElection.Stores.Postgres;
 /// The tables of all elections, created on demand in the first schema of the user's search path. Where they exist
 /// already, no right to create anything is needed.
 /// </summary>
-internal sealed class PostgresSchema(ConnectionSettings settings, PostgresErrors errors) : IDisposable
+internal sealed class PostgresSchema(ConnectionSettings settings, PostgresErrors errors)
 {
-    /// <summary>Without the register of who waits, which an election can do without.</summary>
-    private const int MustHave = 6;
+    public const string Register = """
+        election_waiters (
+            election text NOT NULL, node_id text COLLATE "C" NOT NULL, incarnation text COLLATE "C" NOT NULL,
+            priority integer NOT NULL, backend_pid integer NOT NULL, presence integer NOT NULL,
+            PRIMARY KEY (election, node_id, incarnation))
+        """;
+
+    private const int SecondsToCreate = 30;
 
     // With each table one of its columns, by which it is told from a user's own of that name.
     private const string Present = """
-        SELECT count(to_regclass(name)) FILTER (WHERE name <> 'election_waiters'),
+        SELECT bool_and(to_regclass(name) IS NOT NULL) FILTER (WHERE name <> 'election_waiters'),
             (SELECT relpersistence <> 'u' FROM pg_class WHERE oid = to_regclass('election_marker')),
             to_regclass('election_waiters') IS NOT NULL,
             min(to_regclass(name)::text) FILTER (WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass(name) AND attname = own)),
-            current_schema()
+            current_schema(), (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('election_terms'))
         FROM (VALUES ('election_terms', 'released_token'), ('election_marker', 'mark'), ('node_records', 'instance_id'), ('election_ledger', 'token'),
             ('election_ledger_fence', 'incarnation'), ('election_log', 'position'), ('election_waiters', 'presence')) AS t (name, own)
         """;
 
-    private const string Create = """
+    private const string Create = $"""
         CREATE TABLE IF NOT EXISTS election_terms (
-            election text PRIMARY KEY,
-            token bigint NOT NULL,
-            released_token bigint NOT NULL DEFAULT 0,
-            node_id text NOT NULL,
-            incarnation text NOT NULL,
-            address text,
-            priority integer NOT NULL,
-            since timestamptz NOT NULL,
-            lease_ms bigint NOT NULL,
-            backend_pid integer NOT NULL,
-            lock_key bigint NOT NULL,
-            server_epoch text NOT NULL);
+            election text PRIMARY KEY, token bigint NOT NULL, released_token bigint NOT NULL DEFAULT 0,
+            node_id text NOT NULL, incarnation text NOT NULL, address text, priority integer NOT NULL,
+            since timestamptz NOT NULL, lease_ms bigint NOT NULL,
+            backend_pid integer NOT NULL, lock_key bigint NOT NULL, server_epoch text NOT NULL);
         CREATE UNLOGGED TABLE IF NOT EXISTS election_marker (
             one boolean PRIMARY KEY DEFAULT true CHECK (one),
-            mark uuid NOT NULL DEFAULT gen_random_uuid(),
-            made timestamptz NOT NULL DEFAULT clock_timestamp());
+            mark uuid NOT NULL DEFAULT gen_random_uuid(), made timestamptz NOT NULL DEFAULT clock_timestamp());
         CREATE TABLE IF NOT EXISTS node_records (
-            election text NOT NULL,
-            id text NOT NULL,
-            instance_id text NOT NULL,
-            status text NOT NULL,
-            last_heartbeat timestamptz NOT NULL,
-            term bigint NOT NULL,
-            priority integer NOT NULL,
-            address text,
-            created_at timestamptz NOT NULL DEFAULT now(),
-            updated_at timestamptz NOT NULL DEFAULT now(),
+            election text NOT NULL, id text NOT NULL, instance_id text NOT NULL,
+            status text NOT NULL, last_heartbeat timestamptz NOT NULL, term bigint NOT NULL, priority integer NOT NULL, address text,
+            created_at timestamptz NOT NULL DEFAULT now(), updated_at timestamptz NOT NULL DEFAULT now(),
             PRIMARY KEY (election, id, instance_id));
         CREATE TABLE IF NOT EXISTS election_ledger_fence (
-            election text PRIMARY KEY,
-            token bigint NOT NULL,
-            node_id text NOT NULL,
-            incarnation text NOT NULL);
+            election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL);
         CREATE TABLE IF NOT EXISTS election_ledger (
-            election text NOT NULL,
-            key text NOT NULL,
-            value text NOT NULL,
-            token bigint NOT NULL,
+            election text NOT NULL, key text NOT NULL, value text NOT NULL, token bigint NOT NULL,
             PRIMARY KEY (election, key));
         CREATE TABLE IF NOT EXISTS election_log (
-            election text NOT NULL,
-            log text NOT NULL,
-            position bigint GENERATED ALWAYS AS IDENTITY,
-            entry text NOT NULL,
-            token bigint NOT NULL,
+            election text NOT NULL, log text NOT NULL, position bigint GENERATED ALWAYS AS IDENTITY, entry text NOT NULL, token bigint NOT NULL,
             PRIMARY KEY (election, log, position));
-        CREATE UNLOGGED TABLE IF NOT EXISTS election_waiters (
-            election text NOT NULL,
-            node_id text COLLATE "C" NOT NULL,
-            incarnation text COLLATE "C" NOT NULL,
-            priority integer NOT NULL,
-            backend_pid integer NOT NULL,
-            presence integer NOT NULL,
-            PRIMARY KEY (election, node_id, incarnation));
+        CREATE UNLOGGED TABLE IF NOT EXISTS {Register}
         """;
 
-    private readonly SemaphoreSlim _oneAtATime = new(1);
-    private volatile bool _exists;
-
-    /// <summary>Looks again next time: the tables were dropped, or the server was replaced by an empty one.</summary>
-    public void Forget() => _exists = false;
-
-    public async ValueTask EnsureAsync(CancellationToken cancellationToken)
+    public async Task<Tables> EnsureAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        if (_exists)
-            return;
-        await _oneAtATime.WaitAsync(cancellationToken);
+        var found = await LookAsync(connection, cancellationToken);
+        if (found.Suffice && found.HasRegister)
+            return found;
         try
         {
-            if (_exists)
-                return;
-            await using var connection = await settings.OpenPooledAsync(cancellationToken);
-            var (present, isComplete) = await LookAsync(connection, cancellationToken);
-            if (!isComplete)
-            {
-                try
-                {
-                    await CreateAsync(connection, cancellationToken);
-                    await LookAsync(connection, cancellationToken);
-                }
-                catch (PostgresException exception) when (present && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
-                {
-                    // An older version made the tables, and this user may only use them.
-                }
-            }
-
-            _exists = true;
+            // Only where it is missing: to ask for it takes a right on the database.
+            var own = settings.Schema is { } name && errors.Schema is null ? $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(name)};" : null;
+            // IF NOT EXISTS alone is no guard: two that create the same table at one time meet in the catalog (23505).
+            var guard = string.Create(CultureInfo.InvariantCulture, $"SELECT pg_advisory_xact_lock({SeatKey.OfSchema})");
+            await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, cancellationToken);
+            // Without waiting for a standby: one that is away must not keep everybody from leading.
+            await using var create = new NpgsqlCommand($"{guard}; SET LOCAL synchronous_commit = 'local'; {own}{Create}", connection) { CommandTimeout = SecondsToCreate };
+            await create.ExecuteNonQueryAsync(cancellationToken);
+            await transaction.CommitAsync(cancellationToken);
         }
-        finally
+        catch (PostgresException exception) when (found.Suffice && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            _oneAtATime.Release();
+            // An older version made the tables, and this user may only use them.
         }
+
+        return await LookAsync(connection, cancellationToken);
     }
 
-    public void Dispose() => _oneAtATime.Dispose();
+    private async Task<Tables> LookAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        (await connection.QueryAsync([new(Present)], Read, cancellationToken))[0];
 
-    private async Task<(bool IsPresent, bool IsComplete)> LookAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    private Tables Read(NpgsqlDataReader row)
     {
-        await using var present = new NpgsqlCommand(Present, connection);
-        await using var found = await present.ExecuteReaderAsync(cancellationToken);
-        await found.ReadAsync(cancellationToken);
         // Somebody restored or altered it: its row would outlast a crash, and the terms that the crash took would not be waited out.
-        if (!await found.IsDBNullAsync(1, cancellationToken) && found.GetBoolean(1))
+        if (row[1] is true)
             throw errors.Unfit("the table election_marker is not UNLOGGED, and nobody would notice a crash; as its owner: ALTER TABLE election_marker SET UNLOGGED");
-        if (!await found.IsDBNullAsync(3, cancellationToken))
-            throw errors.Unfit($"the table {found.GetString(3)} is there already and is not the election's; rename it, or give the election a schema of its own (Search Path in the connection string, or PostgresStore.Schema)");
-        errors.Schema = await found.IsDBNullAsync(4, cancellationToken) ? null : found.GetString(4);
-        var isPresent = found.GetInt64(0) == MustHave;
-        return (isPresent, isPresent && found.GetBoolean(2));
+        if (row[3] is string foreign)
+            throw errors.Unfit($"the table {foreign} is there already and is not the election's; rename it, or give the election a schema of its own (Search Path in the connection string, or PostgresStore.Schema)");
+        errors.Schema = row[4] as string;
+        return new Tables(row.GetBoolean(0), row.GetBoolean(2), row[5] as string);
     }
 
-    private async Task CreateAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
-    {
-        await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, cancellationToken);
-        // IF NOT EXISTS alone is no guard: two that create the same table at one time meet in the catalog (23505).
-        await using var guard = new NpgsqlCommand("SELECT pg_advisory_xact_lock($1)", connection, transaction);
-        guard.Parameters.Add(new NpgsqlParameter<long> { TypedValue = SeatKey.OfSchema });
-        await guard.ExecuteNonQueryAsync(cancellationToken);
-        // Without waiting for a standby: one that is away must not keep everybody from leading.
-        var own = settings.Schema is null ? string.Empty : $"CREATE SCHEMA IF NOT EXISTS {settings.Schema};";
-        await using var create = new NpgsqlCommand($"SET LOCAL synchronous_commit = 'local'; {own}{Create}", connection, transaction);
-        await create.ExecuteNonQueryAsync(cancellationToken);
-        await transaction.CommitAsync(cancellationToken);
-    }
+    /// <summary>What there is, and where. An election can do without the register of who waits.</summary>
+    public sealed record Tables(bool Suffice, bool HasRegister, string? Schema);
 }

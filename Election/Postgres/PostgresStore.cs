@@ -19,15 +19,13 @@ public sealed class PostgresStore : IElectionStore
     private const int MostLockSessions = 64;
 
     private readonly NpgsqlDataSource? _own;
-    private readonly PostgresErrors _errors;
-    private readonly PostgresSchema _schema;
     private readonly ConnectionSettings _settings;
     private readonly PooledStatements _pool;
-    private readonly Lazy<PostgresSeats> _seats;
-    private readonly StandingMembers _standing;
+    private readonly PostgresSeats _seats;
     private readonly PostgresMembership _membership;
     private readonly PostgresLedger _ledger;
     private readonly PostgresObservation _observation;
+    private readonly Observations _observers;
 
     /// <summary>Elections in the database of an existing data source, which is not disposed with the store.</summary>
     public PostgresStore(NpgsqlDataSource dataSource)
@@ -51,46 +49,30 @@ public sealed class PostgresStore : IElectionStore
     public PostgresStore(NpgsqlDataSource dataSource, TimeProvider clock)
     {
         ArgumentNullException.ThrowIfNull(dataSource);
-        _errors = new PostgresErrors(dataSource.ConnectionString);
         _settings = new ConnectionSettings(dataSource);
-        _schema = new PostgresSchema(_settings, _errors);
-        _pool = new PooledStatements(_settings, _schema, _errors);
-        // What is declared in an initializer is known only after this constructor.
-        _seats = new Lazy<PostgresSeats>(() => SeatsOf(clock));
-        _standing = new StandingMembers(clock);
-        _membership = new PostgresMembership(_pool, _standing);
+        var errors = new PostgresErrors(dataSource.ConnectionString);
+        var schema = new PostgresSchema(_settings, errors);
+        var standing = new StandingMembers(clock);
+        _pool = new PooledStatements(_settings, schema, errors);
+        _membership = new PostgresMembership(_pool, standing);
         _ledger = new PostgresLedger(_pool);
-        _observation = new PostgresObservation(_settings, _schema, _errors, clock);
+        _observation = new PostgresObservation(_settings, schema, errors, clock);
+        _observers = new Observations(Kind, _observation.WatchOf);
+        _seats = new PostgresSeats(new SeatServer(_settings, schema, _pool, _observation, standing, errors, clock), errors, clock, ElectionThreads.OfProcess);
     }
 
     /// <summary>
     /// Declares that a pooler between here and the server keeps a server session for as long as the client's (session
     /// mode). Without it any pooler is refused; in transaction mode it is refused always. Default false.
     /// </summary>
-    public bool BehindSessionPooler { get; init; }
+    public bool BehindSessionPooler { get => _settings.BehindSessionPooler; init => _settings.BehindSessionPooler = value; }
 
     /// <summary>The schema of the tables, created if the user may. Default null: the first of the user's search path.</summary>
-    public string? Schema
-    {
-        get;
-        init
-        {
-            _settings.UseSchema(value);
-            field = value;
-        }
-    }
+    public string? Schema { get => _settings.Schema; init => _settings.Schema = value; }
 
     /// <summary>Has no effect: all elections of a store share its sessions. 0 to 64; default 0.</summary>
     /// <exception cref="ArgumentOutOfRangeException">Below 0 or above 64.</exception>
-    public int LockSessions
-    {
-        get;
-        init
-        {
-            RefuseLockSessions(value);
-            field = value;
-        }
-    }
+    public int LockSessions { get; init => field = CheckLockSessions(value); }
 
     /// <inheritdoc/>
     public string Kind => "postgres";
@@ -99,7 +81,7 @@ public sealed class PostgresStore : IElectionStore
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(candidacy);
-        return _seats.Value.AcquireAsync(candidacy, cancellationToken);
+        return _seats.AcquireAsync(candidacy, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -108,15 +90,15 @@ public sealed class PostgresStore : IElectionStore
     /// session unharmed; the next renewal is sent after the server has answered the one before.
     /// </remarks>
     public ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
-        _seats.Value.RenewAsync(term, leaseDuration, cancellationToken);
+        _seats.RenewAsync(term, leaseDuration, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) =>
-        _seats.Value.ReleaseAsync(term);
+        _seats.ReleaseAsync(term);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
-        _observation.ObserveAsync(election, cancellationToken);
+        _observers.ObserveAsync(election, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
@@ -153,24 +135,17 @@ public sealed class PostgresStore : IElectionStore
     /// <summary>Ends all waiting, and closes every session and with it every seat; an own data source as well.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _seats.Value.DisposeAsync();
+        await _seats.DisposeAsync();
         await _observation.DisposeAsync();
-        _schema.Dispose();
         _pool.Dispose();
         if (_own is not null)
             await _own.DisposeAsync();
     }
 
-    internal static void RefuseLockSessions(int lockSessions)
+    internal static int CheckLockSessions(int lockSessions)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(lockSessions);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(lockSessions, MostLockSessions);
-    }
-
-    private PostgresSeats SeatsOf(TimeProvider clock)
-    {
-        var poolers = new PoolerCheck(_settings, _errors, BehindSessionPooler);
-        return new PostgresSeats(
-            new SeatServer(_settings, poolers, _schema, _pool, _observation, new WaitNews(_standing, _observation, clock), _errors), _errors, clock, ElectionThreads.OfProcess);
+        return lockSessions;
     }
 }

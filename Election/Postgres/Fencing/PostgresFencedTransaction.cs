@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using AspireElection.Stores.Postgres;
 using AspireElection.Telemetry;
@@ -26,8 +25,10 @@ namespace AspireElection.Fencing;
 /// </remarks>
 public sealed class PostgresFencedTransaction : IAsyncDisposable
 {
+    // IF NOT EXISTS alone is no guard: two that create the same table at one time meet in the catalog (23505).
+    private const string Guard = "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
+
     private const string Create = """
-        SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0));
         CREATE TABLE IF NOT EXISTS election_fence (
             election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL)
         """;
@@ -79,19 +80,29 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         {
             if (!s_withFence.TryGetValue(dataSource, out _))
             {
-                await EnsureFenceAsync(connection, cancellationToken);
+                // Looks first: a role that may only write, into tables that are there, cannot even ask for IF NOT EXISTS.
+                if (await connection.RunAsync([new("SELECT to_regclass('election_fence') IS NULL")], cancellationToken) is true)
+                    await connection.RunAsync([new(Guard), new(Create)], cancellationToken);
                 s_withFence.AddOrUpdate(dataSource, dataSource);
             }
 
             for (var repeated = 0; ; repeated++)
             {
+                var transaction = await connection.BeginTransactionAsync(cancellationToken);
                 try
                 {
-                    return await BeginAsync(connection, term, leaseDuration, cancellationToken);
+                    var bound = Sql.Of(Bound, Sql.Milliseconds(leaseDuration), Sql.Milliseconds(leaseDuration * 2 + TimeSpan.FromSeconds(1)));
+                    await using var batch = connection.Batch([bound, Sql.Under(term, Take)]);
+                    await batch.ExecuteNonQueryAsync(cancellationToken);
+                    if (batch.BatchCommands[1].RecordsAffected == 1)
+                        return new PostgresFencedTransaction(connection, transaction);
+                    ElectionTelemetry.StaleWriteRefused(term, "postgres");
+                    throw new StaleTermException(term);
                 }
-                catch (PostgresException exception) when (Conflicts.AskToRepeat(exception, repeated))
+                catch (PostgresException exception) when (PostgresErrors.AskToRepeat(exception, repeated))
                 {
                     // The one before wrote while this one waited for it: now it sees what was written.
+                    await transaction.DisposeAsync();
                 }
             }
         }
@@ -113,55 +124,4 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         await _transaction.DisposeAsync();
         await Connection.DisposeAsync();
     }
-
-    private static async Task<PostgresFencedTransaction> BeginAsync(
-        NpgsqlConnection connection, Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
-    {
-        var transaction = await connection.BeginTransactionAsync(cancellationToken);
-        try
-        {
-            await using var batch = new NpgsqlBatch(connection, transaction);
-            var bound = new NpgsqlBatchCommand(Bound);
-            bound.Parameters.Add(new NpgsqlParameter<string> { TypedValue = Milliseconds(leaseDuration) });
-            bound.Parameters.Add(new NpgsqlParameter<string> { TypedValue = Milliseconds(leaseDuration * 2 + TimeSpan.FromSeconds(1)) });
-            batch.BatchCommands.Add(bound);
-            batch.BatchCommands.Add(TakeUnder(term));
-            await batch.ExecuteNonQueryAsync(cancellationToken);
-            if (batch.BatchCommands[1].RecordsAffected == 1)
-                return new PostgresFencedTransaction(connection, transaction);
-            ElectionTelemetry.StaleWriteRefused(term, "postgres");
-            throw new StaleTermException(term);
-        }
-        catch
-        {
-            await transaction.DisposeAsync();
-            throw;
-        }
-    }
-
-    private static NpgsqlBatchCommand TakeUnder(Term term)
-    {
-        var take = new NpgsqlBatchCommand(Take);
-        take.Parameters.Add(new NpgsqlParameter<string> { TypedValue = term.Election });
-        take.Parameters.Add(new NpgsqlParameter<long> { TypedValue = term.Token });
-        take.Parameters.Add(new NpgsqlParameter<string> { TypedValue = term.Candidate.NodeId });
-        take.Parameters.Add(new NpgsqlParameter<string> { TypedValue = term.Candidate.Incarnation });
-        return take;
-    }
-
-    /// <summary>Looks first: a role that may only write, into tables that are there, cannot even ask for IF NOT EXISTS.</summary>
-    private static async Task EnsureFenceAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
-    {
-        await using var look = new NpgsqlCommand("SELECT to_regclass('election_fence') IS NOT NULL", connection);
-        if ((bool)(await look.ExecuteScalarAsync(cancellationToken))!)
-            return;
-        // IF NOT EXISTS alone is no guard: two that create the same table at one time meet in the catalog (23505).
-        await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
-        await using var create = new NpgsqlCommand(Create, connection, transaction);
-        await create.ExecuteNonQueryAsync(cancellationToken);
-        await transaction.CommitAsync(cancellationToken);
-    }
-
-    private static string Milliseconds(TimeSpan duration) =>
-        Math.Max(1, (long)duration.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
 }

@@ -1,4 +1,5 @@
 using AspireElection.Fencing;
+using AspireElection.Stores.Postgres;
 using Npgsql;
 
 namespace AspireElection.Jobs;
@@ -41,43 +42,26 @@ internal sealed class SqlMigrations(Func<NpgsqlDataSource?> find, IReadOnlyList<
 
     private async Task ApplyAsync(NpgsqlDataSource database, Term term, SqlMigration file, CancellationToken stopping)
     {
-        await using var fenced = await PostgresFencedTransaction.BeginAsync(
-            database, term, lease, stopping);
-        await ExecuteAsync(fenced.Connection, Create, stopping);
-        await using (var find = new NpgsqlCommand(Find, fenced.Connection) { Parameters = { new() { Value = file.File } } })
+        await using var fenced = await PostgresFencedTransaction.BeginAsync(database, term, lease, stopping);
+        if (await fenced.Connection.RunAsync([new(Create), Sql.Of(Find, file.File)], stopping) is string checksum)
         {
-            if (await find.ExecuteScalarAsync(stopping) is string checksum)
-            {
-                if (checksum != file.Checksum)
-                    throw new InvalidOperationException($"{file.File} was changed after it had been applied; put it back and add a new file.");
-                return;
-            }
+            if (checksum != file.Checksum)
+                throw new InvalidOperationException($"{file.File} was changed after it had been applied; put it back and add a new file.");
+            return;
         }
 
         try
         {
-            await ExecuteAsync(fenced.Connection, file.Sql, stopping);
+            // A migration may take as long as the leadership lasts.
+            await using var command = new NpgsqlCommand(file.Sql, fenced.Connection) { CommandTimeout = 0 };
+            await command.ExecuteNonQueryAsync(stopping);
         }
         catch (PostgresException exception)
         {
             throw new InvalidOperationException($"{file.File}: {exception.MessageText} ({exception.SqlState})", exception);
         }
 
-        await ExecuteAsync(
-            fenced.Connection, Note, stopping, file.File, file.Checksum, term.Token, term.Candidate.NodeId);
+        await fenced.Connection.RunAsync([Sql.Of(Note, file.File, file.Checksum, term.Token, term.Candidate.NodeId)], stopping);
         await fenced.CommitAsync(stopping);
-    }
-
-    private static async Task ExecuteAsync(
-        NpgsqlConnection connection, string sql, CancellationToken stopping, params object[] values)
-    {
-#pragma warning disable CA2100 // The text is a constant or a file of this program.
-        await using var command = new NpgsqlCommand(sql, connection);
-#pragma warning restore CA2100
-        // A migration may take as long as the leadership lasts.
-        command.CommandTimeout = 0;
-        foreach (var value in values)
-            command.Parameters.Add(new NpgsqlParameter { Value = value });
-        await command.ExecuteNonQueryAsync(stopping);
     }
 }

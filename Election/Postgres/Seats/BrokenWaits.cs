@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
@@ -10,14 +9,14 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal sealed class BrokenWaits(TimeProvider clock)
 {
-    private readonly ConcurrentDictionary<string, Sighting> _known = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Sighting> _known = new(StringComparer.Ordinal);
 
     /// <summary>The session on which it waited is gone.</summary>
     public void BrokeOff(Candidacy candidacy)
     {
         var until = clock.After(candidacy.LeaseDuration);
         if (candidacy.LastSeen is { Leader: not null } seen && seen.EndsAt < until)
-            _known[candidacy.Election] = seen with { EndsAt = until };
+            candidacy.Saw(_known[candidacy.Election] = seen with { EndsAt = until });
     }
 
     /// <summary>Tells a candidate that stands anew.</summary>
@@ -26,7 +25,7 @@ internal sealed class BrokenWaits(TimeProvider clock)
         if (!_known.TryGetValue(candidacy.Election, out var known))
             return;
         if (clock.Until(known.EndsAt) == TimeSpan.Zero)
-            _known.TryRemove(KeyValuePair.Create(candidacy.Election, known));
+            _known.Remove(candidacy.Election);
         else if (candidacy.LastSeen is not { } seen || (seen.Leader?.Term == known.Leader!.Term && seen.EndsAt < known.EndsAt))
             candidacy.Saw(known);
     }

@@ -1,13 +1,13 @@
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>A seat that the session of a process holds, perhaps together with others.</summary>
-internal sealed class HeldSeat(Candidacy candidacy, Term term, long endsAt)
+internal sealed class HeldSeat(Candidacy candidacy, long token, long endsAt)
 {
     private readonly TaskCompletionSource _free = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Candidacy Candidacy { get; } = candidacy;
 
-    public Term Term { get; } = term;
+    public Term Term { get; } = new(candidacy.Election, candidacy.Id, token);
 
     /// <summary>The longest lease that this term was given; its row says the same.</summary>
     public TimeSpan Lease { get; set; } = candidacy.LeaseDuration;

@@ -34,14 +34,14 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
             return _held.GetValueOrDefault(term);
     }
 
-    /// <summary>The answer to a heartbeat that is sent after this call; null for a seat that is over.</summary>
-    public Task<RenewAnswer>? Renew(HeldSeat seat, TimeSpan lease)
+    /// <summary>The answer to a heartbeat that is sent after this call.</summary>
+    public Task<RenewAnswer> Renew(HeldSeat seat, TimeSpan lease)
     {
         Task<RenewAnswer> answer;
         lock (_gate)
         {
             if (seat.IsOver)
-                return null;
+                return Task.FromResult(RenewAnswer.Lost);
             seat.EndsAt = Math.Max(seat.EndsAt, clock.After(lease));
             _longestLease = lease > _longestLease ? lease : _longestLease;
             _beat ??= new TaskCompletionSource<RenewAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -107,17 +107,15 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
     /// <summary>The session is gone, and all seats with it: their leaders, who are to be told.</summary>
     public List<HeldSeat> Lose()
     {
-        List<HeldSeat> lost;
         lock (_gate)
         {
-            lost = [.. _held.Values];
+            List<HeldSeat> lost = [.. _held.Values];
             lost.ForEach(End);
             _beat?.TrySetResult(RenewAnswer.Lost);
             _beat = null;
             _longestLease = TimeSpan.Zero;
+            return lost;
         }
-
-        return lost;
     }
 
     /// <summary>Until when there is nothing to do.</summary>
@@ -127,7 +125,7 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
         {
             if (_ended.Count > 0 || _beat is not null)
                 return 0;
-            if (_endAt <= clock.GetTimestamp())
+            if (_held.Count == 0 || _endAt <= clock.GetTimestamp())
                 _endAt = _held.Values.Select(s => s.EndsAt).DefaultIfEmpty(long.MaxValue).Min();
             return _endAt;
         }

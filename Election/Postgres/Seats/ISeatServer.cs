@@ -2,37 +2,18 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>
-/// What seats need of the server. A seam: the simulation has a server of its own behind it, and all above it is what runs in production.
-/// </summary>
+/// <summary>What seats need of the server. The simulation has a server of its own behind this; all above it is what runs in production.</summary>
 internal interface ISeatServer
 {
-    /// <summary>Sees to it that the tables are there.</summary>
-    ValueTask EnsureAsync(CancellationToken cancellationToken);
-
-    /// <summary>Looks for the tables again next time: one of them was missing.</summary>
-    void Forget();
-
-    /// <param name="first">For whom it is opened first; its lease is that of all seats of the session.</param>
-    /// <param name="cancellationToken">Ends the opening.</param>
+    /// <summary>Opens a session that is ready to take seats with the lease of <paramref name="first"/>; creates the tables where they are missing.</summary>
     Task<ISeatSession> OpenAsync(Candidacy first, CancellationToken cancellationToken);
 
-    /// <summary>From now on <paramref name="told"/> is called with each election whose seat has changed, unless a message is lost.</summary>
-    void Listen(Action<string> told);
-
-    /// <summary>
-    /// Tells other processes who waits: some no more, and others from now on, for as long as the session lives. False when it could not.
-    /// </summary>
-    Task<bool> RegisterAsync(List<Candidacy> leaving, List<Candidacy> waiting, SeatsSession session);
+    /// <summary>From now on <paramref name="free"/> is called with each election whose seat was given back beside others, unless a message is lost.</summary>
+    void Listen(Action<string> free);
 
     /// <summary>Writes down that the term has a longer lease.</summary>
     Task LongerLeaseAsync(Term term, TimeSpan lease, CancellationToken cancellationToken);
 }
-
-/// <summary>How other processes know a session.</summary>
-/// <param name="Backend">The server process.</param>
-/// <param name="Waiter">Its key in the register of those who wait.</param>
-internal readonly record struct SeatsSession(int Backend, int Waiter);
 
 /// <summary>
 /// A session that takes and holds seats, or waits for the end of another one that does. It never waits while it holds one: the server could not
@@ -40,33 +21,26 @@ internal readonly record struct SeatsSession(int Backend, int Waiter);
 /// </summary>
 internal interface ISeatSession : IAsyncDisposable
 {
-    SeatsSession Identity { get; }
-
     bool IsOpen { get; }
 
     /// <summary>Takes those seats that are free; the answers are in the order of the wishes. Never to be asked for one that it holds.</summary>
-    Task<List<TakeAnswer>> TakeAsync(IReadOnlyList<Wish> wishes);
+    Task<TakeAnswer[]> TakeAsync(IReadOnlyList<Wish> wishes);
 
-    /// <summary>Gives seats back; of no effect for those that are free.</summary>
-    /// <param name="seats">Whose terms are over.</param>
-    /// <param name="isLast">It holds no other: who waits for one of these seats is woken at once.</param>
-    Task GiveBackAsync(IReadOnlyCollection<HeldSeat> seats, bool isLast);
+    /// <summary>Of no effect for seats that are free. Where it holds no other, who waits for its end is woken.</summary>
+    Task GiveBackAsync(IReadOnlyList<HeldSeat> seats, bool isLast);
 
-    /// <summary>Tells all observers of these seats.</summary>
-    Task TellAsync(IReadOnlyCollection<string> elections);
+    /// <summary>Tells other processes who waits here, for as long as this session lives, and all observers to look at these seats.</summary>
+    Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections);
 
     /// <summary>One heartbeat for all seats; false when another backend answered, one that holds none of them.</summary>
     Task<bool> BeatAsync(TimeSpan lease);
 
-    /// <summary>
-    /// Waits in the server until the lock of the holder is free or one of the rows is another than it was; false when that took too long
-    /// for one statement.
-    /// </summary>
-    Task<bool> WaitAsync(long holder, IReadOnlyCollection<SeatLine> lines);
+    /// <summary>Waits until the holder's lock is free, unless it has let one of these seats go. False when that took too long for one statement.</summary>
+    Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting);
 
     /// <summary>Until it is woken or it is time; throws as soon as the session has ended.</summary>
     Task IdleAsync(Wake wake, long until);
 
-    /// <summary>Ends whatever is under way, and with it the session; never on the caller's thread, which it may block.</summary>
+    /// <summary>Ends whatever is under way, and with it the session. Never blocks.</summary>
     void Abort();
 }

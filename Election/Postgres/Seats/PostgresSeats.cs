@@ -23,13 +23,33 @@ internal sealed class PostgresSeats(ISeatServer server, PostgresErrors errors, T
         return await keeper.AcquireAsync(candidacy, cancellationToken);
     }
 
-    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) =>
-        Find(term) is var (keeper, seat) ? await keeper.RenewAsync(seat, lease, cancellationToken) : RenewAnswer.Lost;
+    /// <summary>Renews by a heartbeat that is sent after this call, together with all who asked by then.</summary>
+    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan lease, CancellationToken cancellationToken)
+    {
+        if (Find(term) is not var (held, seat))
+            return RenewAnswer.Lost;
+        if (lease > seat.Lease)
+        {
+            // Before the server keeps the session for longer: who waits out the term must not be told too little.
+            await server.LongerLeaseAsync(term, lease, cancellationToken);
+            seat.Lease = lease;
+        }
+
+        var answer = await threads.Follow(held.Renew(seat, lease)).WaitAsync(cancellationToken);
+        return seat.IsOver ? RenewAnswer.Lost : answer;
+    }
 
     public async ValueTask ReleaseAsync(Term term)
     {
-        if (Find(term) is var (keeper, seat))
-            await keeper.ReleaseAsync(seat);
+        try
+        {
+            if (Find(term) is var (held, seat))
+                await threads.Follow(held.Release(seat, isGivenBack: true)).WaitAsync(SeatKeeper.CloseLimit, clock);
+        }
+        catch (TimeoutException)
+        {
+            // The server hangs: it is given back as soon as it goes on, or with the end of the session.
+        }
     }
 
     /// <summary>Ends all waiting, and closes every session and with it every seat; bounded.</summary>
@@ -40,14 +60,14 @@ internal sealed class PostgresSeats(ISeatServer server, PostgresErrors errors, T
         await Task.WhenAll(_keepers.Values.Select(k => k.DisposeAsync().AsTask()));
     }
 
-    private (SeatKeeper Keeper, HeldSeat Seat)? Find(Term term)
+    private (HeldSeats Held, HeldSeat Seat)? Find(Term term)
     {
         lock (_gate)
         {
             foreach (var keeper in _keepers.Values)
             {
-                if (keeper.SeatOf(term) is { } seat)
-                    return (keeper, seat);
+                if (keeper.Held.Of(term) is { } seat)
+                    return (keeper.Held, seat);
             }
         }
 

@@ -1,303 +1,194 @@
+using System.Collections.Concurrent;
 using AspireElection.Timing;
-using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// The seats with one lease that a process wants and holds, on few sessions: one takes and holds them, and for each other session that holds a
-/// seat one waits in the server for its end. Where nothing is held and all wait for the same session, one does both.
+/// The one loop behind all seats of a process that have the same lease. It owns their session and their lines; others post what they want
+/// changed. So nothing changes between a question to the server and its answer.
 /// </summary>
 internal sealed class SeatKeeper : IAsyncDisposable
 {
-    private static readonly TimeSpan LongestUnneeded = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    public static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan LongestUnneeded = TimeSpan.FromSeconds(10);
+
+    private readonly Candidacy _first;
     private readonly ISeatServer _server;
     private readonly TimeProvider _clock;
     private readonly ElectionThreads _threads;
-    private readonly HeldSeats _held;
+    private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly CancellationTokenSource _closing = new();
+    private readonly Wake _wake;
     private readonly SeatNews _news;
-    private readonly SeatBook _book;
+    private readonly SeatLines _lines;
     private readonly SeatTurns _turns;
     private readonly HolderWatches _watches;
-    private readonly CancellationTokenSource _closing = new();
-    private readonly Candidacy _first;
-    private readonly Lock _gate = new();
-    private Task _work = Task.CompletedTask;
-    private bool _isAtWork;
-    private volatile bool _isRegistering;
+    private readonly Task _loop;
     private ISeatSession? _session;
-    private SeatsSession _identity;
+    private ISeatSession? _registered;
+    private long _unneededAt = long.MaxValue;
 
-    /// <param name="first">Its lease is that of all.</param>
-    /// <param name="server">Where the seats are.</param>
-    /// <param name="errors">Words for what goes wrong there.</param>
-    /// <param name="clock">Trust is counted on it.</param>
-    /// <param name="threads">Where its loops run.</param>
     public SeatKeeper(Candidacy first, ISeatServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads)
     {
         (_first, _server, _clock, _threads) = (first, server, clock, threads);
-        (_held, _news) = (new HeldSeats(clock, Look), new SeatNews(clock));
-        _book = new SeatBook(_held, _news, clock, Look);
-        _turns = new SeatTurns(_book, _held, _news, server, errors, clock, _closing.Token);
-        _watches = new HolderWatches(_book, () => server.OpenAsync(first, _closing.Token), () => server.Listen(_book.Heard), WorkAsync, clock, threads);
+        // A killed leader's successor is served by the thread that heard of the end.
+        _wake = new Wake(clock, TimeSpan.FromSeconds(1), onTheSpot: true);
+        Held = new HeldSeats(clock, _wake.Set);
+        _news = new SeatNews(clock);
+        _lines = new SeatLines(Held, _news, clock);
+        _turns = new SeatTurns(_lines, Held, _news, errors, clock);
+        _watches = new HolderWatches(this, _lines);
+        _loop = Apart.Start(RunAsync);
     }
+
+    public HeldSeats Held { get; }
 
     public async Task<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
-        // A new campaign of the same incarnation has given its earlier term up.
-        if (_book.OrphanOf(candidacy) is { } orphan)
-            await _threads.Follow(_held.Release(orphan, isGivenBack: false)).WaitAsync(cancellationToken);
-        _watches.Remind(candidacy);
-        var stand = new Stand(candidacy);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closing.Token);
-        _book.Add(stand);
-        await using (ending.Token.UnsafeRegister(_ => Leave(stand, cancellationToken), null))
-            return await stand.Granted;
-    }
-
-    /// <summary>Null when the term is not held here.</summary>
-    public HeldSeat? SeatOf(Term term) => _held.Of(term);
-
-    /// <summary>Renews by a heartbeat that is sent after this call, together with all who asked by then.</summary>
-    public async Task<RenewAnswer> RenewAsync(HeldSeat seat, TimeSpan lease, CancellationToken cancellationToken)
-    {
-        if (lease > seat.Lease)
-        {
-            // Before the server keeps the session for longer: who waits out the term must not be told too little.
-            await _server.LongerLeaseAsync(seat.Term, lease, cancellationToken);
-            seat.Lease = lease;
-        }
-
-        if (_held.Renew(seat, lease) is not { } beat)
-            return RenewAnswer.Lost;
-        var answer = await _threads.Follow(beat).WaitAsync(cancellationToken);
-        return seat.IsOver ? RenewAnswer.Lost : answer;
-    }
-
-    /// <summary>Gives the seat back; bounded.</summary>
-    public async Task ReleaseAsync(HeldSeat seat)
-    {
+        var waiter = new SeatWaiter(candidacy);
+        using var cancelled = cancellationToken.UnsafeRegister(_ => waiter.TrySetCanceled(cancellationToken), null);
+        using var closed = _closing.Token.UnsafeRegister(_ => waiter.TrySetCanceled(cancellationToken), null);
+        Post(() => _lines.Join(waiter));
         try
         {
-            await _threads.Follow(_held.Release(seat, isGivenBack: true)).WaitAsync(CloseLimit, _clock);
+            return await waiter.Task;
         }
-        catch (TimeoutException)
+        catch (OperationCanceledException)
         {
-            // The server hangs: it is given back as soon as it goes on, or with the end of the session.
+            Post(() => _lines.Leave(waiter));
+            throw;
         }
     }
 
     /// <summary>Ends all waiting, and closes every session and with it every seat; bounded.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _closing.CancelAsync();
-        _book.Wake.Set();
-        _watches.Abort();
-        Task work;
-        lock (_gate)
-            work = _work;
-        try
-        {
-            await work.WaitAsync(CloseLimit, _clock);
-        }
-        catch (TimeoutException)
-        {
-            _session?.Abort();
-        }
+        _ = _closing.CancelAsync();
+        _wake.Set();
+        await _loop.WaitAsync(CloseLimit, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _session?.Abort();
     }
 
-    /// <summary>Until when there is nothing to do.</summary>
-    private long NextAt => Math.Min(_book.NextAt(), Math.Min(_held.NextAt(), _news.NextAt));
-
-    private void Leave(Stand stand, CancellationToken cancellationToken)
+    /// <summary>Has the loop do it; from any thread.</summary>
+    public void Post(Action change)
     {
-        stand.Cancel(cancellationToken);
-        _book.Leave(stand);
+        _posted.Enqueue(change);
+        _wake.Set();
     }
 
-    /// <summary>Something has changed: whoever is at work looks, or somebody begins where there is something to do.</summary>
-    private void Look()
-    {
-        _book.Wake.Set();
-        lock (_gate)
-        {
-            if (_isAtWork || _closing.IsCancellationRequested)
-                return;
-            Register();
-            _watches.Arrange(null);
-            if (_clock.Until(NextAt) > TimeSpan.Zero)
-                return;
-            _isAtWork = true;
-            _work = Apart.Start(OpenAsync);
-        }
-    }
+    public void Listen() => _server.Listen(HeardFree);
 
-    /// <summary>Works with a session that has waited for the end of this holder; false where another one is at work.</summary>
-    private async Task<bool> WorkAsync(ISeatSession session, long holder)
-    {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_gate)
-        {
-            if (_isAtWork || _closing.IsCancellationRequested)
-                return false;
-            (_isAtWork, _work) = (true, done.Task);
-        }
+    /// <summary>The loop's own session, where all there is to do is to wait for one seat: such a follower needs no second one.</summary>
+    public ISeatSession? Lend() => _lines.Count == 1 && Held.IsEmpty && _turns.NextAt == long.MaxValue ? Interlocked.Exchange(ref _session, null) : null;
 
-        _book.HolderEnded(holder);
-        await WorkToEndAsync(session);
-        done.SetResult();
+    /// <summary>Makes it the loop's own session; false where it has one.</summary>
+    public bool Adopt(ISeatSession session)
+    {
+        if (_session is not null || !session.IsOpen || _closing.IsCancellationRequested)
+            return false;
+        if (session != _registered)
+            _lines.RegisterAnew();
+        _session = _registered = session;
         return true;
     }
 
-    /// <summary>Works with a new session; all who want one are told where there is none.</summary>
-    private async Task OpenAsync()
+    public async Task<ISeatSession> OpenAsync()
     {
         await _threads.OffTheCallerAsync();
-        try
-        {
-            await _server.EnsureAsync(_closing.Token);
-            await WorkToEndAsync(await _server.OpenAsync(_first, _closing.Token));
-        }
-        catch (Exception exception)
-        {
-            // Whatever it was: who waits must be told, and others may come later.
-            if (exception is PostgresException { SqlState: PostgresErrorCodes.UndefinedTable })
-                _server.Forget();
-            _turns.Fail(_book.NextDue(int.MaxValue), exception);
-            _book.Free(_held.NextEnded());
-            EndWork();
-        }
+        return await _server.OpenAsync(_first, _closing.Token);
     }
 
-    private async Task WorkToEndAsync(ISeatSession session)
+    public async Task CloseAsync(ISeatSession session, TimeSpan after)
     {
-        _session = session;
-        if (session.Identity != _identity)
-        {
-            _identity = session.Identity;
-            _book.RegisterAnew();
-        }
-
-        await ServeAsync(session);
-        EndWork();
+        await Quietly(Task.Delay(after, _clock, _closing.Token));
+        await Quietly(session.DisposeAsync().AsTask());
     }
 
-    private void EndWork()
-    {
-        lock (_gate)
-            _isAtWork = false;
-        if (!_closing.IsCancellationRequested)
-            Look();
-    }
+    private static async Task Quietly(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-    private async Task ServeAsync(ISeatSession session)
+    private void HeardFree(string election) => Post(() => _lines.TryNow(election));
+
+    private async Task RunAsync()
     {
-        var unneededAt = long.MaxValue;
-        try
+        await _threads.OffTheCallerAsync();
+        while (!_closing.IsCancellationRequested)
         {
-            while (!_closing.IsCancellationRequested && _clock.GetTimestamp() < unneededAt)
+            try
             {
-                if (await _turns.TurnAsync(session))
-                    continue;
-                Register();
-                if (_watches.Arrange(session))
-                    return;
-                unneededAt = _book.IsNeeded ? long.MaxValue : Math.Min(unneededAt, _clock.After(LongestUnneeded));
-                if (_book.ReleaseNears)
-                {
-                    // It comes in a moment, or is held up: then an end of the session is looked for again.
-                    _book.ReleaseNears = false;
-                    await _book.Wake.WaitUntilAsync(_clock.After(Pause));
-                    continue;
-                }
-
-                await session.IdleAsync(_book.Wake, Math.Min(unneededAt, NextAt));
+                await TurnAsync();
+            }
+            catch (Exception exception)
+            {
+                if (_session is null)
+                    _turns.Fail(exception);
+                else
+                    await GiveUpSessionAsync();
+                // A server that ends each session at once must not be asked for the next one without a pause.
+                await Quietly(Task.Delay(Pause, _clock, _closing.Token));
             }
         }
-        catch (Exception)
+
+        // Observers would else see the last release only when they look by themselves.
+        if (_session is not null && Held.IsEmpty && _news.NextAt != long.MaxValue)
+            await Quietly(_news.TellAsync(_session));
+        await GiveUpSessionAsync();
+        _lines.ByHolder.Clear();
+        _watches.Arrange();
+        for (DoPosted(); !_watches.IsEmpty; DoPosted())
+            await RestAsync(long.MaxValue);
+    }
+
+    private async Task TurnAsync()
+    {
+        DoPosted();
+        if (_session is not null)
         {
-            // Whatever it was: the session is given up, and its seats with it. Those who hold them are told so below, and the loop goes on for
-            // those who stand or will stand.
+            await _turns.TurnAsync(_session);
+        }
+        else if (_lines.Count == 0)
+        {
+            _news.Clear();
+        }
+        else if (_turns.NextAt <= _clock.GetTimestamp())
+        {
+            _session = _registered = await OpenAsync();
+            _lines.RegisterAnew();
+            return;
         }
 
-        var lost = _book.Lose();
-        lost.ForEach(s => s.Candidacy.RenewNow());
-        if (lost.Count > 0 && session.IsOpen && !_closing.IsCancellationRequested)
-            _ = Apart.Start(() => CloseAsync(session, lost.Max(s => s.Lease)));
+        _watches.Arrange();
+        _unneededAt = _lines.Count > 0 ? long.MaxValue : Math.Min(_unneededAt, _clock.After(LongestUnneeded));
+        if (_session is null)
+            await RestAsync(_turns.NextAt);
+        else if (_clock.GetTimestamp() < _unneededAt)
+            await _session.IdleAsync(_wake, Math.Min(_unneededAt, _turns.NextAt));
         else
-            await CloseAsync(session);
-        // A server that ends each session at once must not be asked for the next one without a pause.
-        if (_book.IsNeeded)
-            await PauseAsync(Pause);
+            await GiveUpSessionAsync();
     }
 
-    /// <summary>Tells other processes who waits here. Never waited for: seats that are held need their heartbeats.</summary>
-    private void Register()
+    /// <summary>A task of its own, so that the loop never goes on in the synchronization context of whoever wakes it.</summary>
+    private async Task RestAsync(long until) => await _wake.WaitUntilAsync(until);
+
+    private void DoPosted()
     {
-        if (_isRegistering)
+        for (var left = _posted.Count; left > 0 && _posted.TryDequeue(out var change); left--)
+            change();
+    }
+
+    private async Task GiveUpSessionAsync()
+    {
+        if (Interlocked.Exchange(ref _session, null) is not { } session)
             return;
-        var (leaving, waiting) = _book.NextRegistered();
-        if (leaving.Count + waiting.Count == 0)
-            return;
-        _isRegistering = true;
-        _ = Apart.Start(() => RegisterAsync(leaving, waiting));
-    }
-
-    private async Task RegisterAsync(List<Candidacy> leaving, List<Candidacy> waiting)
-    {
-        await _threads.OffTheCallerAsync();
-        try
-        {
-            if (!await _server.RegisterAsync(leaving, waiting, _identity))
-            {
-                // Then these are not let ahead, and a better candidate is given the seat by the leader, in order.
-                await PauseAsync(LongPause);
-                _book.RegisterAnew();
-            }
-        }
-        finally
-        {
-            // Before the look: it registers who came meanwhile, and the next one may be far.
-            _isRegistering = false;
-        }
-
-        Look();
-    }
-
-    private async Task PauseAsync(TimeSpan pause)
-    {
-        try
-        {
-            await Task.Delay(pause, _clock, _closing.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // It is being closed; the loop sees that.
-        }
-    }
-
-    public static async Task CloseAsync(ISeatSession session)
-    {
-        try
-        {
-            await session.DisposeAsync();
-        }
-        catch (Exception)
-        {
-            // It is given up whatever comes of it.
-        }
-    }
-
-    /// <summary>
-    /// Closing it frees its seats: one that the server has not ended is kept, without a heartbeat, until its leaders' trust is over. They were
-    /// told, but may be held up.
-    /// </summary>
-    private async Task CloseAsync(ISeatSession session, TimeSpan trust)
-    {
-        await PauseAsync(trust);
-        await CloseAsync(session);
+        var lost = Held.Lose();
+        lost.ForEach(s => s.Candidacy.RenewNow());
+        Held.NextEnded().ForEach(_lines.Free);
+        _lines.TryAllNow();
+        // Closing it frees its seats. Their leaders were told, but may be held up: it is kept, without a heartbeat, until their trust is over.
+        if (lost.Count > 0 && session.IsOpen && !_closing.IsCancellationRequested)
+            _ = CloseAsync(session, lost.Max(s => s.Lease));
+        else
+            await CloseAsync(session, TimeSpan.Zero);
     }
 }

@@ -2,49 +2,53 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>
-/// Elections whose observers are to be told that the seat has changed. Not at once: those who ask would take the processor from the new leader.
-/// </summary>
+/// <summary>Somebody has begun to wait, or waits no more.</summary>
+internal sealed record WaiterChange(Candidacy Who, bool Waits);
+
+/// <summary>What other processes are still to be told: who waits here, and which seats have changed.</summary>
 internal sealed class SeatNews(TimeProvider clock)
 {
-    public static readonly TimeSpan AfterGrant = TimeSpan.FromMilliseconds(5);
-    public static readonly TimeSpan AfterRelease = TimeSpan.FromMilliseconds(20);
+    /// <summary>Not at once: those who are told would take the processor from the new leader.</summary>
+    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _gate = new();
-    private readonly List<string> _elections = [];
-    private long _tellAt;
+    private Dictionary<(string Election, CandidateId Id), WaiterChange> _waiters = [];
+    private List<string> _seats = [];
 
-    public bool IsEmpty { get { lock (_gate) return _elections.Count == 0; } }
+    public long NextAt { get; private set; } = long.MaxValue;
 
-    /// <summary>When the next ones are to be told.</summary>
-    public long NextAt { get { lock (_gate) return _elections.Count == 0 ? long.MaxValue : _tellAt; } }
+    public bool IsOfWaiters => _waiters.Count > 0;
 
-    public void Add(IEnumerable<string> elections, TimeSpan after)
+    public void Add(Candidacy who, bool waits)
     {
-        lock (_gate)
-        {
-            _elections.AddRange(elections);
-            _tellAt = clock.After(after);
-        }
+        _waiters[(who.Election, who.Id)] = new WaiterChange(who, waits);
+        NextAt = Math.Min(NextAt, clock.After(Delay));
     }
 
-    /// <summary>Those to be told now.</summary>
-    public List<string> Next()
+    public void Add(string changedSeat)
     {
-        lock (_gate)
-        {
-            if (_elections.Count == 0 || clock.Until(_tellAt) > TimeSpan.Zero)
-                return [];
-            List<string> next = [.. _elections];
-            _elections.Clear();
-            return next;
-        }
+        _seats.Add(changedSeat);
+        NextAt = Math.Min(NextAt, clock.After(Delay));
     }
 
-    /// <summary>With the session those are gone who would have told.</summary>
-    public void Clear()
+    /// <summary>There is no reason to wait any more.</summary>
+    public void Hurry() => NextAt = NextAt == long.MaxValue ? NextAt : 0;
+
+    /// <summary>It could not be told. Observers look by themselves; who waits is told later.</summary>
+    public void Postpone() => (_seats, NextAt) = ([], IsOfWaiters ? clock.After(AfterFailure) : long.MaxValue);
+
+    public void Clear() => (_waiters, _seats, NextAt) = ([], [], long.MaxValue);
+
+    public async Task TellAsync(ISeatSession session)
     {
-        lock (_gate)
-            _elections.Clear();
+        try
+        {
+            await session.TellAsync([.. _waiters.Values], _seats);
+            Clear();
+        }
+        catch (Exception exception) when (session.IsOpen && PostgresErrors.AreOfServer(exception))
+        {
+            Postpone();
+        }
     }
 }

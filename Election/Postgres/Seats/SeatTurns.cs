@@ -3,8 +3,7 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>What a session does at the server, turn by turn: it renews, gives back, takes and tells.</summary>
-internal sealed class SeatTurns(
-    SeatBook book, HeldSeats held, SeatNews news, ISeatServer server, PostgresErrors errors, TimeProvider clock, CancellationToken closing)
+internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatNews news, PostgresErrors errors, TimeProvider clock)
 {
     /// <summary>How many seats one statement takes: renewals wait for no longer than that.</summary>
     private const int AtOnce = 512;
@@ -12,26 +11,34 @@ internal sealed class SeatTurns(
     /// <summary>How often in a row seats may fail to be given back: a session that cannot do that is given up.</summary>
     private const int MostFailures = 20;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-
     private int _failures;
 
-    /// <summary>False when there was nothing to do; throws when the session is to be given up.</summary>
-    public async Task<bool> TurnAsync(ISeatSession session) =>
-        await BeatAsync(session) | await GiveBackAsync(session) | await TakeAsync(session) | await TellAsync(session);
+    /// <summary>Until when there is nothing to do.</summary>
+    public long NextAt => Math.Min(lines.NextAt, Math.Min(held.NextAt(), news.NextAt));
 
-    public void Fail(List<Stand> stands, Exception exception)
+    /// <summary>Does what is due; throws when the session is to be given up.</summary>
+    public async Task TurnAsync(ISeatSession session)
     {
-        if (stands.Count == 0)
-            return;
-        book.Failed(stands, PostgresErrors.AreOfServer(exception) ? errors.Unavailable(exception) : exception);
+        if (held.NextBeat() is var (asked, lease))
+            await BeatAsync(session, asked, lease);
+        if (held.NextEnded() is { Count: > 0 } ended)
+            await GiveBackAsync(session, ended);
+        var due = lines.Due(AtOnce);
+        if (due.Count > 0)
+            await TakeAsync(session, due);
+        if (due.Count < AtOnce && news.NextAt <= clock.GetTimestamp())
+            await news.TellAsync(session);
     }
 
-    private async Task<bool> BeatAsync(ISeatSession session)
+    /// <summary>No session could be opened.</summary>
+    public void Fail(Exception exception)
     {
-        if (held.NextBeat() is not { } beat)
-            return false;
-        var (asked, lease) = beat;
+        lines.Due(int.MaxValue).ForEach(line => lines.Fail(line, errors.ForPeople(exception)));
+        news.Postpone();
+    }
+
+    private async Task BeatAsync(ISeatSession session, TaskCompletionSource<RenewAnswer> asked, TimeSpan lease)
+    {
         try
         {
             if (!await session.BeatAsync(lease))
@@ -44,110 +51,67 @@ internal sealed class SeatTurns(
             if (asked.TrySetException(errors.Unavailable(exception)))
                 _ = asked.Task.Exception;
         }
-        catch
+        finally
         {
             asked.TrySetResult(RenewAnswer.Lost);
-            throw;
         }
-
-        return true;
     }
 
-    private async Task<bool> GiveBackAsync(ISeatSession session)
+    private async Task GiveBackAsync(ISeatSession session, List<HeldSeat> ended)
     {
-        var ended = held.NextEnded();
-        if (ended.Count == 0)
-            return false;
         try
         {
+            // After a very short term its leader is still on the register, and others would leave the seat to it.
+            if (news.IsOfWaiters)
+                await news.TellAsync(session);
             await session.GiveBackAsync(ended, isLast: held.IsEmpty);
-            book.FreeAndTell(ended);
             _failures = 0;
         }
-        catch (NpgsqlException) when (session.IsOpen && ++_failures < MostFailures)
+        catch (Exception exception)
         {
-            // Giving up the session would free the seats of all the others on it, whose leaders still trust in them.
             held.GiveBackAgain(ended);
-            await Task.Delay(Pause, clock, closing);
-        }
-        catch
-        {
-            // They are free when the session has ended.
-            held.GiveBackAgain(ended);
-            throw;
+            // Giving up the session would end the terms of all the others on it.
+            if (exception is not NpgsqlException || !session.IsOpen || ++_failures >= MostFailures)
+                throw;
+            await Task.Delay(SeatKeeper.Pause, clock);
+            return;
         }
 
-        return true;
+        ended.ForEach(lines.Free);
     }
 
-    private async Task<bool> TakeAsync(ISeatSession session)
+    private async Task TakeAsync(ISeatSession session, List<SeatLine> due)
     {
-        var due = book.NextDue(AtOnce);
-        if (due.Count == 0)
-            return false;
-        await TakeAsync(session, due);
-        return true;
-    }
-
-    private async Task TakeAsync(ISeatSession session, List<Stand> stands)
-    {
-        List<Wish> wishes = stands.ConvertAll(book.WishOf);
+        var wishes = due.ConvertAll(line => line.Wish);
         // Trust is counted from here: the server keeps the session for a lease from now on.
         var anchor = clock.GetTimestamp();
-        List<TakeAnswer> answers;
+        TakeAnswer[] answers;
         try
         {
             answers = await session.TakeAsync(wishes);
         }
-        catch (PostgresException exception) when (session.IsOpen)
+        catch (Exception exception) when (session.IsOpen && exception is PostgresException or StoreUnavailableException)
         {
             // A lock outlives the statement that took it, though the statement failed.
-            await session.GiveBackAsync([.. stands.Select(s => new HeldSeat(s.Candidacy, new Term(s.Candidacy.Election, s.Candidacy.Id, 0), 0))], isLast: false);
-            if (exception.SqlState == PostgresErrorCodes.UndefinedTable)
-                await MakeTablesAnewAsync();
-            Fail(MeansBusy(exception) ? stands.FindAll(s => book.Refused(s, new TakeAnswer.Busy())) : stands, exception);
+            await session.GiveBackAsync(due.ConvertAll(line => new HeldSeat(line.First, 0, 0)), isLast: false);
+            due.ForEach(line => lines.Refuse(line, new TakeAnswer.Busy()));
+            due.FindAll(line => line.IsStuck || !PostgresErrors.Pass(exception)).ForEach(line => lines.Fail(line, errors.ForPeople(exception)));
             return;
         }
 
-        for (var i = 0; i < stands.Count; i++)
+        for (var i = 0; i < due.Count; i++)
         {
             if (answers[i] is TakeAnswer.Taken taken)
-                book.Granted(stands[i], taken, anchor);
-            else if (book.Refused(stands[i], answers[i]))
-                Fail([stands[i]], errors.Unfit($"somebody keeps the row or the lock of the election '{stands[i].Candidacy.Election}' and does not lead; end that transaction or session (pg_locks)"));
+                lines.Grant(due[i], taken, anchor);
+            else
+                Refuse(due[i], answers[i]);
         }
     }
 
-    private async Task MakeTablesAnewAsync()
+    private void Refuse(SeatLine line, TakeAnswer answer)
     {
-        server.Forget();
-        try
-        {
-            await server.EnsureAsync(closing);
-        }
-        catch (Exception exception) when (PostgresErrors.AreOfServer(exception))
-        {
-            // Who stands anew is told why.
-        }
-    }
-
-    private static bool MeansBusy(PostgresException exception) => exception.SqlState is PostgresErrorCodes.LockNotAvailable
-        or PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.UndefinedTable;
-
-    private async Task<bool> TellAsync(ISeatSession session)
-    {
-        var changed = news.Next();
-        if (changed.Count == 0)
-            return false;
-        try
-        {
-            await session.TellAsync(changed);
-        }
-        catch (PostgresException) when (session.IsOpen)
-        {
-            // Observers look by themselves, a little later.
-        }
-
-        return true;
+        lines.Refuse(line, answer);
+        if (line.IsStuck)
+            lines.Fail(line, errors.Unfit($"somebody keeps the row or the lock of the election '{line.Election}' and does not lead in this schema; end that transaction or session (pg_locks)"));
     }
 }

@@ -3,15 +3,11 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>What came of trying to take a seat.</summary>
 internal abstract record TakeAnswer
 {
-    private TakeAnswer()
-    {
-    }
-
     /// <summary>The term is taken; whether the one before was given back, where there was one.</summary>
     public sealed record Taken(long Token, bool? GivenBack) : TakeAnswer;
 
-    /// <summary>Somebody leads: until the lock of this key is free, or the row has another version.</summary>
-    public sealed record Held(long Holder, long Version) : TakeAnswer;
+    /// <summary>Somebody leads: until the lock of this key is free at the latest.</summary>
+    public sealed record Held(long Holder) : TakeAnswer;
 
     /// <summary>So many better candidates wait for the seat, and have not had the time to take it since this term was over.</summary>
     public sealed record BetterWait(int Count, long Freed) : TakeAnswer;
@@ -35,4 +31,4 @@ internal abstract record TakeAnswer
 /// <param name="Outlasted">The term whose lease was waited out after a restart; empty for none.</param>
 /// <param name="Freed">The last term when the seat was seen free.</param>
 /// <param name="Patience">How many better candidates have had the time to take it since.</param>
-internal readonly record struct Wish(Candidacy Candidacy, long Alive, string Outlasted, long Freed, int Patience);
+internal sealed record Wish(Candidacy Candidacy, long Alive, string Outlasted, long Freed, int Patience);

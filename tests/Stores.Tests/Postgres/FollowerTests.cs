@@ -64,7 +64,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         await Until(async () => await AskAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "it waits");
         var (session, since) = (await AskAsync<int>(Waiting), Clock.GetTimestamp());
         var waits = new HashSet<DateTime>();
-        while ((waits.Count < 3 || Since(since) < SeatSession.LongestWait * 2) && Since(since) < SeatSession.LongestWait * 3)
+        while ((waits.Count < 3 || Since(since) < WaitStatement.Longest * 2) && Since(since) < WaitStatement.Longest * 3)
         {
             waits.Add(await AskAsync<DateTime>("SELECT max(query_start) FROM pg_stat_activity WHERE pid = $1", session));
             using var moment = new PeriodicTimer(TimeSpan.FromMilliseconds(200), Clock);

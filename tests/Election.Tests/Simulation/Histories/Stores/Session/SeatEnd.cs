@@ -10,14 +10,12 @@ internal sealed class SeatEnd(SessionClient client, SessionServer server, Backen
     private static readonly TimeSpan s_longestWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(5);
 
-    private readonly TimeSpan _answer = TimeSpan.FromSeconds(ConnectionSettings.WholeSeconds(lease));
+    private readonly TimeSpan _answer = TimeSpan.FromSeconds(Sql.Seconds(lease));
     private Wake? _idle;
 
     public bool IsOpen { get; private set; } = true;
 
     public int Pid => backend.Pid;
-
-    public SeatsSession Identity => new(backend.Pid, backend.Pid);
 
     /// <summary>It has ended, on the server's side or because nothing more is to be expected of it.</summary>
     public void End()
@@ -26,18 +24,19 @@ internal sealed class SeatEnd(SessionClient client, SessionServer server, Backen
         _idle?.Set();
     }
 
-    public Task<List<TakeAnswer>> TakeAsync(IReadOnlyList<Wish> wishes) => AskAsync(
+    public Task<TakeAnswer[]> TakeAsync(IReadOnlyList<Wish> wishes) => AskAsync(
         wishes.Any(w => w.Candidacy.Election == History.Election) ? "take the seat" : "take seats", done => server.Take(backend, wishes, done, lease));
 
-    public async Task GiveBackAsync(IReadOnlyCollection<HeldSeat> seats, bool isLast) =>
+    public async Task GiveBackAsync(IReadOnlyList<HeldSeat> seats, bool isLast) =>
         await AskAsync("give back", done => server.GiveBack(backend, seats, isLast, done));
 
-    public async Task TellAsync(IReadOnlyCollection<string> elections) => await AskAsync("tell", _ => server.Tell(elections));
+    public async Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections) =>
+        await AskAsync("tell", _ => server.Tell(backend, waiters, elections));
 
     public Task<bool> BeatAsync(TimeSpan lease) => AskAsync("beat", done => done == 1 && server.Beat(backend, lease));
 
-    public Task<bool> WaitAsync(long holder, IReadOnlyCollection<SeatLine> lines) => AskAsync<bool>(
-        "wait for an end", s_longestWait + s_slack, answer => server.Wait(backend, holder, [.. lines.Select(l => (l.Election, l.Version))], s_longestWait, answer));
+    public Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting) => AskAsync<bool>(
+        "wait for an end", s_longestWait + s_slack, answer => server.Wait(backend, holder, [.. waiting.Select(c => c.Election)], s_longestWait, answer));
 
     public async Task IdleAsync(Wake wake, long until)
     {
@@ -49,12 +48,15 @@ internal sealed class SeatEnd(SessionClient client, SessionServer server, Backen
             throw new NpgsqlException("the server ended the session");
     }
 
-    public void Abort() => End();
-
-    public ValueTask DisposeAsync()
+    public void Abort()
     {
         End();
         client.Close(this, backend);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Abort();
         return ValueTask.CompletedTask;
     }
 

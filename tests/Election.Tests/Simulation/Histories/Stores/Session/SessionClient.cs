@@ -20,7 +20,6 @@ internal sealed class SessionClient : StoreClient, ISeatServer
     private readonly HashSet<int> _ended = [];
     private readonly List<(string Election, Bell Bell)> _observers = [];
     private Action<string>? _free;
-    private bool _exist;
 
     public SessionClient(SessionServer server, Line line)
         : base(line, () => server.Tables.MembersOf(History.Election), () => server.Tables.Ledger, () => server.UtcNow)
@@ -88,15 +87,6 @@ internal sealed class SessionClient : StoreClient, ISeatServer
         }
     }
 
-    public async ValueTask EnsureAsync(CancellationToken cancellationToken)
-    {
-        if (_exist)
-            return;
-        _exist = await MappedAsync(AskAsync("create the tables", () => _server.Tables.Exist = true, LongestWait, cancellationToken));
-    }
-
-    public void Forget() => _exist = false;
-
     public async Task<ISeatSession> OpenAsync(Candidacy first, CancellationToken cancellationToken)
     {
         // Npgsql gives up after 15 s; but what it sends meanwhile goes on a connection of its own, which finds a line that is whole again.
@@ -111,18 +101,6 @@ internal sealed class SessionClient : StoreClient, ISeatServer
     }
 
     public void Listen(Action<string> free) => _free = free;
-
-    public async Task<bool> RegisterAsync(List<Candidacy> leaving, List<Candidacy> waiting, SeatsSession session)
-    {
-        try
-        {
-            return await AskAsync("register", () => _server.Tables.Register(leaving, waiting, session.Backend), LongestWait, CancellationToken.None);
-        }
-        catch (StoreUnavailableException)
-        {
-            return false;
-        }
-    }
 
     public Task LongerLeaseAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) =>
         throw new NotSupportedException("No history makes a lease longer.");

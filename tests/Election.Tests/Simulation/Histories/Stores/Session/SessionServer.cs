@@ -78,10 +78,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         return true;
     }
 
-    public List<TakeAnswer> Take(Backend backend, IReadOnlyList<Wish> wishes, double done, TimeSpan lease)
+    public TakeAnswer[] Take(Backend backend, IReadOnlyList<Wish> wishes, double done, TimeSpan lease)
     {
-        if (!Tables.Exist)
-            throw Error(PostgresErrorCodes.UndefinedTable, "relation \"election_terms\" does not exist");
         if (done < 1)
         {
             foreach (var wish in wishes.Take((int)(wishes.Count * done * 2)))
@@ -89,8 +87,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
             return [];
         }
 
-        List<TakeAnswer> answers = [.. wishes.Select(wish => Take(backend, wish))];
-        if (answers.Exists(a => a is TakeAnswer.Taken))
+        TakeAnswer[] answers = [.. wishes.Select(wish => Take(backend, wish))];
+        if (answers.Any(a => a is TakeAnswer.Taken))
         {
             backend.IdleTimeout = lease.Ticks;
             Idle(backend);
@@ -123,17 +121,18 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         return true;
     }
 
-    public bool Tell(IReadOnlyCollection<string> elections)
+    public bool Tell(Backend backend, IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections)
     {
+        Tables.Register(waiters, backend.Pid);
         foreach (var election in elections)
             Notify(election, isFree: false);
         return true;
     }
 
-    /// <summary>Answered with true when the holder is gone or a row is another than it was, or with false after the longest wait.</summary>
-    public void Wait(Backend backend, long holder, List<(string Election, long Version)> rows, TimeSpan longest, IAnswer<bool> answer)
+    /// <summary>Answered with true when the holder is gone or has let one of the seats go, or with false after the longest wait.</summary>
+    public void Wait(Backend backend, long holder, List<string> elections, TimeSpan longest, IAnswer<bool> answer)
     {
-        if (!_backends.Values.Any(b => b.Holder == holder) || rows.Exists(r => (Tables.RowOf(r.Election)?.Version ?? 0) != r.Version))
+        if (!_backends.Values.Any(b => b.Holder == holder) || elections.Exists(e => Tables.RowOf(e) is not { Released: false } row || row.Holder != holder))
         {
             answer.Give(true);
             return;

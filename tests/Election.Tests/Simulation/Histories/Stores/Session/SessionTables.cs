@@ -4,10 +4,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>The row of the last term, which outlives restarts.</summary>
 internal sealed record TermRow(
-    long Token, CandidateId Id, string? Address, TimeSpan Lease, int Backend, long Holder, int Epoch, int Mark, DateTimeOffset Since, bool Released = false)
-{
-    public long Version => Token * 2 + (Released ? 1 : 0);
-}
+    long Token, CandidateId Id, string? Address, TimeSpan Lease, int Backend, long Holder, int Epoch, int Mark, DateTimeOffset Since, bool Released = false);
 
 /// <summary>Locks and tables of the simulated PostgreSQL server, and what <see cref="TakeStatement"/> does to them.</summary>
 internal sealed class SessionTables(History history, Func<int, bool> isOpen, Func<long, bool> isHolder)
@@ -25,9 +22,6 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
 
     /// <summary>Kept over an orderly restart, another one after a crash; and since when, as a token of that time.</summary>
     private (int Number, long Born) _mark;
-
-    /// <summary>Whether the tables were created.</summary>
-    public bool Exist { get; set; }
 
     public Ledger Ledger { get; private set; } = new(history);
 
@@ -49,10 +43,9 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         if (_mark.Born == 0)
             _mark.Born = microseconds;
         var (candidacy, last, holder) = (wish.Candidacy, RowOf(wish.Candidacy.Election), HolderOf(wish.Candidacy.Election));
-        if (last is not null && candidacy.Election == LockedRow)
-            return new TakeAnswer.Busy();
-        if (holder != 0 && holder != backend.Pid)
-            return last is not null && isHolder(last.Holder) ? new TakeAnswer.Held(last.Holder, last.Version) : new TakeAnswer.Busy();
+        var isLocked = holder != 0 && holder != backend.Pid;
+        if (isLocked && last is { Released: false } && isHolder(last.Holder))
+            return new TakeAnswer.Held(last.Holder);
         if (last is not null && (last.Mark != _mark.Number || (!last.Released && last.Id.Incarnation != candidacy.Id.Incarnation)) &&
             $"{last.Token} {server.Epoch}" is var outlasts && outlasts != wish.Outlasted && last.Epoch != server.Epoch && last.Lease.Ticks > server.Age)
         {
@@ -62,11 +55,13 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         if ((last?.Token ?? 0) < wish.Alive || (wish.Alive > 0 && wish.Alive < _mark.Born))
             return new TakeAnswer.Forgotten();
         if (_waiters.Count(w => w.Key.Election == candidacy.Election && w.Value.Backend != backend.Pid && isOpen(w.Value.Backend) &&
-            IsBetter(w.Key.Id, w.Value.Priority, candidacy)) is var better && better > (wish.Freed == (last?.Token ?? 0) ? wish.Patience : 0))
+            Rank.Compare(w.Value.Priority, w.Key.Id, candidacy.Priority, candidacy.Id) < 0) is var better && better > (wish.Freed == (last?.Token ?? 0) ? wish.Patience : 0))
         {
             return new TakeAnswer.BetterWait(better, last?.Token ?? 0);
         }
 
+        if (isLocked || (last is not null && candidacy.Election == LockedRow))
+            return new TakeAnswer.Busy();
         _seats[candidacy.Election] = backend.Pid;
         var token = FencingToken.Next(last?.Token ?? 0, candidacy.HighestToken, microseconds);
         // What a crash takes must not have lasted for longer than what it leaves says, and the next number must be another one.
@@ -97,11 +92,15 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
             _seats.Remove(election);
     }
 
-    public bool Register(List<Candidacy> leaving, List<Candidacy> waiting, int backend)
+    public void Register(IEnumerable<WaiterChange> changes, int backend)
     {
-        leaving.ForEach(c => _waiters.Remove((c.Election, c.Id)));
-        waiting.ForEach(c => _waiters[(c.Election, c.Id)] = (c.Priority, backend));
-        return true;
+        foreach (var (who, waits) in changes)
+        {
+            if (waits)
+                _waiters[(who.Election, who.Id)] = (who.Priority, backend);
+            else
+                _waiters.Remove((who.Election, who.Id));
+        }
     }
 
     /// <summary>What a stop of the server leaves: no locks, and after a crash, the worst one, nothing that waited for no disk and need not have come there.</summary>
@@ -129,7 +128,6 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         _rows.Clear();
         _members.Clear();
         Ledger = new Ledger(history);
-        Exist = false;
     }
 
     private void Write(string election, TermRow row, bool durable, long now)
@@ -140,13 +138,5 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         else
             _unwritten.Add((now, election, RowOf(election)));
         _rows[election] = row;
-    }
-
-    private static bool IsBetter(CandidateId id, int priority, Candidacy than)
-    {
-        if (priority != than.Priority)
-            return priority > than.Priority;
-        var order = string.CompareOrdinal(id.NodeId, than.Id.NodeId);
-        return order < 0 || (order == 0 && string.CompareOrdinal(id.Incarnation, than.Id.Incarnation) < 0);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class StandingMembers(TimeProvider clock)
             return null;
         // Whoever says it often may be taken off the list soon: a wait is too long for it.
         var spacing = clock.GetElapsedTime(before.SaidAt, now);
-        return spacing >= SeatSession.LongestWait / 1.5 && clock.GetElapsedTime(heard.At, now) < spacing * 1.5 ? new RecalledMembers(heard.Members) : null;
+        return spacing >= WaitStatement.Longest / 1.5 && clock.GetElapsedTime(heard.At, now) < spacing * 1.5 ? new RecalledMembers(heard.Members) : null;
     }
 
     /// <summary>What a candidate has to say with its next wait; null when it has said nothing yet.</summary>
@@ -29,19 +29,12 @@ internal sealed class StandingMembers(TimeProvider clock)
     /// <summary>It was said with a wait, and these are all members.</summary>
     public void Heard(Member said, IReadOnlyList<Member> members)
     {
-        var heard = new News(said, clock.GetTimestamp(), members);
-        Change((said.Election, said.Id), e => e with { Heard = heard });
+        // Where it is just saying something else, that is sent by itself.
+        if (_entries.TryGetValue((said.Election, said.Id), out var before))
+            _entries.TryUpdate((said.Election, said.Id), before with { Heard = new News(said, clock.GetTimestamp(), members) }, before);
     }
 
     public void Forget(string election, CandidateId id) => _entries.TryRemove((election, id), out _);
-
-    private void Change((string, CandidateId) key, Func<Entry, Entry> change)
-    {
-        while (_entries.TryGetValue(key, out var before) && !_entries.TryUpdate(key, change(before), before))
-        {
-            // Somebody else was quicker: again, on what is there now.
-        }
-    }
 
     private sealed record Entry(Member Self, long SaidAt, News? Heard);
 

@@ -12,31 +12,10 @@ internal sealed class ConnectionSettings(NpgsqlDataSource source)
 
     public NpgsqlDataSource Source => source;
 
-    /// <summary>Where the tables are, as SQL names it; null for the user's own search path.</summary>
-    public string? Schema { get; private set; }
+    /// <summary>Where the tables are; null for the user's own search path.</summary>
+    public string? Schema { get; set; }
 
-    public void UseSchema(string? name) => Schema = name is null ? null : $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
-
-    /// <summary>A connection of the user's pool, for what is no seat.</summary>
-    public async Task<NpgsqlConnection> OpenPooledAsync(CancellationToken cancellationToken)
-    {
-        var connection = await source.OpenConnectionAsync(cancellationToken);
-        if (Schema is null)
-            return connection;
-        try
-        {
-            // The pool takes it back.
-            await using var path = new NpgsqlCommand("SELECT set_config('search_path', $1, false)", connection);
-            path.Parameters.With(Schema);
-            await path.ExecuteNonQueryAsync(cancellationToken);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
-    }
+    public bool BehindSessionPooler { get; set; }
 
     /// <summary>Opens a session with the user's host, credentials and certificates, and settings of its own.</summary>
     /// <param name="silence">For how long the line may be silent before the system looks whether it is up.</param>
@@ -52,9 +31,9 @@ internal sealed class ConnectionSettings(NpgsqlDataSource source)
             KeepAlive = 0,
             // Never sooner than a lease, or the system would end a session whose leader still trusts in it.
             TcpKeepAlive = true,
-            TcpKeepAliveTime = WholeSeconds(silence),
-            TcpKeepAliveInterval = WholeSeconds(silence / 3),
-            CommandTimeout = WholeSeconds(answer),
+            TcpKeepAliveTime = Sql.Seconds(silence),
+            TcpKeepAliveInterval = Sql.Seconds(silence / 3),
+            CommandTimeout = Sql.Seconds(answer),
             // A cancelled statement ends its session at once: nobody waits for the answer of a server that may hang.
             CancellationTimeout = -1,
             MaxAutoPrepare = 0,
@@ -63,7 +42,7 @@ internal sealed class ConnectionSettings(NpgsqlDataSource source)
         if (settings.ContainsKey(FailedStatement))
             settings[FailedStatement] = true;
         if (Schema is not null)
-            settings.SearchPath = Schema;
+            settings.SearchPath = Sql.Quoted(Schema);
         await using var template = source.CreateConnection();
         // Cloning hands the password over that the data source hides in its connection string.
         var connection = await template.CloneWithAsync(settings.ConnectionString, cancellationToken);
@@ -78,7 +57,4 @@ internal sealed class ConnectionSettings(NpgsqlDataSource source)
             throw;
         }
     }
-
-    /// <summary>Rounded up, at least one second: servers and clients count these in whole seconds.</summary>
-    public static int WholeSeconds(TimeSpan duration) => Math.Max(1, (int)Math.Ceiling(duration.TotalSeconds));
 }

@@ -6,6 +6,7 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>What went wrong at the server, in one line for people and without the password.</summary>
 internal sealed class PostgresErrors
 {
+    private const int MostRepeats = 20;
     private const string NobodyLocks = "nobody keeps the tables of the election locked (pg_locks)";
 
     private readonly string _server;
@@ -23,13 +24,21 @@ internal sealed class PostgresErrors
     /// <summary>Where the tables are to be made; null where the search path leads nowhere, or before anybody has looked.</summary>
     public string? Schema { get; set; }
 
-    public static bool IsTimeout(Exception exception) => exception is TimeoutException || exception.InnerException is TimeoutException;
+    /// <summary>Where a role asks for more isolation than the default, the server refuses a statement that met another one. Nothing of it was done.</summary>
+    public static bool AskToRepeat(PostgresException refused, int repeated) =>
+        repeated < MostRepeats && refused.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected;
+
+    /// <summary>Whether the same statement may well succeed in a moment.</summary>
+    public static bool Pass(Exception exception) => exception is PostgresException refused &&
+        (AskToRepeat(refused, 0) || refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.UndefinedTable);
 
     /// <summary>Whether the server or the line to it is to blame, rather than a caller or this code.</summary>
     public static bool AreOfServer(Exception exception) =>
         exception is NpgsqlException or SocketException or IOException or TimeoutException;
 
     public StoreUnavailableException Unavailable(Exception exception) => new(Line(Found(exception)), exception);
+
+    public Exception ForPeople(Exception exception) => AreOfServer(exception) ? Unavailable(exception) : exception;
 
     public StoreUnavailableException Unfit(string found) => new(Line(found));
 
@@ -40,7 +49,7 @@ internal sealed class PostgresErrors
         PostgresException refused => $"{Meaning(refused)} ({refused.SqlState})",
         _ when exception.InnerException is SocketException socket => NoAnswer(socket),
         SocketException socket => NoAnswer(socket),
-        _ when IsTimeout(exception) =>
+        TimeoutException or { InnerException: TimeoutException } =>
             $"no answer in time; see whether the server hangs, the line to it is up, and {NobodyLocks}",
         _ => $"the connection broke ({FirstLine((exception.InnerException ?? exception).Message)}); it is tried again",
     };
@@ -57,8 +66,8 @@ internal sealed class PostgresErrors
             "no connection is left; raise max_connections: each process takes up to eight",
         PostgresErrorCodes.CannotConnectNow => "the server is starting or shutting down; it is tried again",
         PostgresErrorCodes.InsufficientPrivilege =>
-            $"a permission is missing: {FirstLine(refused.MessageText)}; as the owner of the schema: GRANT USAGE, CREATE ON SCHEMA {Quoted(Schema ?? "public")} TO {Quoted(_user)}; " +
-            $"or where the election's tables exist: GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {Quoted(Schema ?? "public")} TO {Quoted(_user)}",
+            $"a permission is missing: {FirstLine(refused.MessageText)}; as the owner of the schema: GRANT USAGE, CREATE ON SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}; " +
+            $"or where the election's tables exist: GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}",
         PostgresErrorCodes.InvalidSchemaName =>
             $"{FirstLine(refused.MessageText)}; create a schema of the user's search path, or set Search Path in the connection string",
         PostgresErrorCodes.ReadOnlySqlTransaction =>
@@ -71,8 +80,6 @@ internal sealed class PostgresErrors
             "the server ended the session because this process was silent for too long; it is tried again",
         _ => FirstLine(refused.MessageText),
     };
-
-    private static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd();
 }

@@ -1,48 +1,50 @@
+using Npgsql;
+
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
 /// What the elections of a process ask at the same time goes to the server in one request: whoever asks while a connection is awaited joins in.
 /// </summary>
-/// <param name="send">
-/// Sends it. When its connection is there it calls what it is given, which tells what was asked and lets nobody join any more; it answers with
-/// what each is to be told.
-/// </param>
-internal sealed class SharedRequest<TAsked, TAnswer>(Func<Func<IReadOnlyList<TAsked>>, CancellationToken, ValueTask<Func<TAsked, TAnswer>>> send)
+internal sealed class SharedRequest<TAsked, TRow>(
+    PooledStatements pool, Func<List<TAsked>, NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, TRow> row, Func<TRow, string> electionOf)
 {
     private readonly Lock _gate = new();
     private Request? _open;
 
-    public async ValueTask<TAnswer> AskAsync(TAsked asked, CancellationToken cancellationToken)
+    /// <summary>The rows of all who asked, by election.</summary>
+    public async ValueTask<ILookup<string, TRow>> AskAsync(TAsked asked, CancellationToken cancellationToken)
     {
         Request request;
-        var isFirst = false;
         lock (_gate)
         {
-            isFirst = _open is null;
             request = _open ??= new Request();
             request.Asked.Add(asked);
             request.Waiting++;
+            request.Answer ??= Task.Run(() => SendAsync(request), CancellationToken.None);
         }
 
-        if (isFirst)
-            _ = SendAsync(request);
-        await using var givesUp = cancellationToken.UnsafeRegister(_ => GiveUp(request), null);
-        return (await request.Answer.Task.WaitAsync(cancellationToken))(asked);
-    }
-
-    private async Task SendAsync(Request request)
-    {
-        // Those who were woken together come now.
-        await Task.Yield();
         try
         {
-            request.Answer.SetResult(await send(() => Close(request), request.GivenUp.Token));
+            return await request.Answer.WaitAsync(cancellationToken);
         }
-        catch (Exception exception)
+        catch (OperationCanceledException)
+        {
+            GiveUp(request);
+            throw;
+        }
+    }
+
+    private async Task<ILookup<string, TRow>> SendAsync(Request request)
+    {
+        try
+        {
+            return (await pool.QueryAsync(() => statements(Close(request)), row, request.GivenUp.Token)).ToLookup(electionOf);
+        }
+        finally
         {
             Close(request);
-            request.Answer.SetException(exception);
-            _ = request.Answer.Task.Exception; // All may have given up.
+            // No failure that nobody would look at.
+            request.GivenUp.Token.ThrowIfCancellationRequested();
         }
     }
 
@@ -63,7 +65,7 @@ internal sealed class SharedRequest<TAsked, TAnswer>(Func<Func<IReadOnlyList<TAs
             _open = _open == request ? null : _open;
         }
 
-        request.GivenUp.Cancel();
+        _ = request.GivenUp.CancelAsync();
     }
 
     private sealed class Request
@@ -72,7 +74,7 @@ internal sealed class SharedRequest<TAsked, TAnswer>(Func<Func<IReadOnlyList<TAs
 
         public int Waiting { get; set; }
 
-        public TaskCompletionSource<Func<TAsked, TAnswer>> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public Task<ILookup<string, TRow>>? Answer { get; set; }
 
         /// <summary>Never disposed, because the last may give up in the moment of the answer.</summary>
         public CancellationTokenSource GivenUp { get; } = new();

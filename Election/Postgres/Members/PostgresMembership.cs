@@ -1,0 +1,124 @@
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>The members of every election, in the table <c>node_records</c>.</summary>
+internal sealed class PostgresMembership(PooledStatements pool, StandingMembers standing) : IMembership
+{
+    /// <summary>What members say of themselves, one row each.</summary>
+    private const string Said = """
+        unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[], $6::int[], $7::text[]) AS b (election, id, instance_id, status, term, priority, address)
+        """;
+
+    /// <summary>A leader that was frozen may say so after it was succeeded: it is no leader once a newer term is there.</summary>
+    private const string Status = """
+        CASE WHEN b.status = 'leader' AND EXISTS (SELECT FROM election_terms t WHERE t.election = b.election AND t.token > b.term) THEN 'follower' ELSE b.status END
+        """;
+
+    // A row of presence is written anew all the time: it must not make a new leader's commit wait for the disk twice.
+    private const string NotDurably = "SELECT set_config('synchronous_commit', 'off', true)";
+
+    private const string Beat = $"""
+        INSERT INTO node_records AS n
+            (election, id, instance_id, status, last_heartbeat, term, priority, address, created_at, updated_at)
+        SELECT election, id, instance_id, {Status}, statement_timestamp(), term, priority, address, statement_timestamp(), statement_timestamp()
+        FROM {Said} ORDER BY election, id, instance_id
+        ON CONFLICT (election, id, instance_id) DO UPDATE SET
+            status = excluded.status, last_heartbeat = excluded.last_heartbeat, term = excluded.term,
+            priority = excluded.priority, address = excluded.address, updated_at = excluded.updated_at
+        """;
+
+    /// <summary>Of a member that is listed already, never waiting for a row that somebody else has locked.</summary>
+    private const string BeatInLine = $"""
+        WITH mine AS (SELECT b.* FROM {Said} JOIN node_records n USING (election, id, instance_id) FOR UPDATE OF n SKIP LOCKED)
+        UPDATE node_records n SET status = {Status}, last_heartbeat = statement_timestamp(), term = b.term, priority = b.priority, address = b.address,
+            updated_at = statement_timestamp()
+        FROM mine b WHERE (n.election, n.id, n.instance_id) = (b.election, b.id, b.instance_id)
+        """;
+
+    /// <summary>
+    /// What a leader says of those who led before it: they may be dead, frozen or cut off, and could not say so
+    /// themselves. Never waiting for a row that somebody else has locked.
+    /// </summary>
+    private const string Succeed = $"""
+        WITH past AS (
+            SELECT n.election, n.id, n.instance_id FROM {Said} JOIN node_records n USING (election)
+            WHERE b.status = 'leader' AND n.status = 'leader' AND n.term < b.term AND (n.id, n.instance_id) <> (b.id, b.instance_id) FOR UPDATE OF n SKIP LOCKED)
+        UPDATE node_records n SET status = 'follower', updated_at = statement_timestamp()
+        FROM past WHERE (n.election, n.id, n.instance_id) = (past.election, past.id, past.instance_id)
+        """;
+
+    private const string All = "SELECT election, id, instance_id, status, priority, address, term, created_at, last_heartbeat FROM node_records WHERE election = ANY ($1)";
+
+    private const string Leave = "DELETE FROM node_records WHERE election = $1 AND id = $2 AND instance_id = $3";
+
+    private const string Stale = """
+        DELETE FROM node_records n USING unnest($1::text[], $2::float8[]) AS a (election, seconds)
+        WHERE n.election = a.election AND n.last_heartbeat < clock_timestamp() - make_interval(secs => a.seconds) RETURNING n.election
+        """;
+
+    private static readonly Dictionary<string, Role> Roles = Enum.GetValues<Role>().ToDictionary(StatusOf);
+
+    private readonly SharedRequest<Member, Member> _beats = new(pool, Beats, Read, m => m.Election);
+
+    private readonly SharedRequest<(string Election, TimeSpan NodeTimeout), string> _removals = new(
+        pool, all => [Sql.Of(Stale, all.Column(a => a.Election), all.Column(a => a.NodeTimeout.TotalSeconds))], row => row.GetString(0), election => election);
+
+    public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
+        standing.Say(self) ?? (await _beats.AskAsync(self, cancellationToken))[self.Election].Ranked();
+
+    public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
+        (await pool.QueryAsync(() => [AllOf([election])], Read, cancellationToken)).Ranked();
+
+    public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
+    {
+        standing.Forget(election, id);
+        await pool.RunAsync(() => [Sql.Of(Leave, election, id.NodeId, id.Incarnation)], cancellationToken);
+    }
+
+    public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
+        (await _removals.AskAsync((election, nodeTimeout), cancellationToken))[election].Count();
+
+    /// <summary>A heartbeat for a session that waits next, and the question for all members.</summary>
+    public static NpgsqlBatchCommand[] BeforeWait(Member self) => [Saying(BeatInLine, [self]), AllOf([self.Election])];
+
+    public static Member Read(NpgsqlDataReader row) => new(
+        row.GetString(0), new CandidateId(row.GetString(1), row.GetString(2)), Roles.GetValueOrDefault(row.GetString(3), Role.Stopped), row.GetInt32(4),
+        row[5] as string, row.GetInt64(6), TimeOf(row, 7), TimeOf(row, 8));
+
+    private static NpgsqlBatchCommand[] Beats(IEnumerable<Member> all)
+    {
+        // Of one that says it twice the last word counts: a row is written once in a statement.
+        Member[] said = [.. all.Reverse().DistinctBy(m => (m.Election, m.Id))];
+        NpgsqlBatchCommand[] succeed = said.Any(m => m.Role == Role.Leader) ? [Saying(Succeed, said)] : [];
+        return [Saying(Beat, said), .. succeed, AllOf(said.Select(m => m.Election)), new(NotDurably)];
+    }
+
+    private static NpgsqlBatchCommand Saying(string text, Member[] all) => Sql.Of(
+        text, all.Column(m => m.Election), all.Column(m => m.Id.NodeId), all.Column(m => m.Id.Incarnation), all.Column(m => StatusOf(m.Role)),
+        all.Column(m => m.Term), all.Column(m => m.Priority), all.Column(m => m.Address));
+
+    private static NpgsqlBatchCommand AllOf(IEnumerable<string> elections) => Sql.Of(All, elections.Column(e => e));
+
+    /// <summary>Others may write into the table: one date that .NET does not know must not hide all members.</summary>
+    private static DateTimeOffset TimeOf(NpgsqlDataReader reader, int column)
+    {
+        try
+        {
+            return reader.GetFieldValue<DateTimeOffset>(column);
+        }
+        catch (Exception exception) when (exception is InvalidCastException or OverflowException or ArgumentOutOfRangeException)
+        {
+            return default;
+        }
+    }
+
+    private static string StatusOf(Role role) => role switch
+    {
+        Role.Leader => "leader",
+        Role.Follower => "follower",
+        Role.Candidate => "candidate",
+        Role.Observer => "observer",
+        _ => "stopped",
+    };
+}

@@ -1,0 +1,173 @@
+using System.Collections.Concurrent;
+using AspireElection.Timing;
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>
+/// One listening session for all observers of a store. Changes of a seat are told by NOTIFY; behind it is a poll,
+/// which sees a leader whose session ended without a successor.
+/// </summary>
+internal sealed class PostgresObservation(ConnectionSettings settings, PostgresSchema schema, PostgresErrors errors, TimeProvider clock) : IAsyncDisposable
+{
+    /// <summary>Tells all observers to look at the seats of these elections.</summary>
+    public const string Tell = $"SELECT count(pg_notify('{Channel}', e)::text) FROM unnest($1::text[]) AS e";
+
+    /// <summary>Tells all who wait for these seats that they are free, where nothing else wakes them.</summary>
+    public const string TellFree = $"SELECT count(pg_notify('{FreeChannel}', e)::text) FROM unnest($1::text[]) AS e";
+
+    private const string Channel = "aspire_election";
+    private const string FreeChannel = "aspire_election_free";
+
+    private static readonly TimeSpan LongestPoll = WaitStatement.Longest;
+    private static readonly TimeSpan ShortestPoll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Answer = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<string, Watch> _watches = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _asked = new(StringComparer.Ordinal);
+    private readonly Wake _wake = new(clock, TimeSpan.FromSeconds(1));
+    private readonly CancellationTokenSource _closing = new();
+    private Action<string>? _free;
+    private Task? _listening;
+
+    public ISeatWatch WatchOf(ObservedSeat seat) => new Watch(this, seat);
+
+    /// <summary>What a waiting session has seen. It will look again soon enough, so that a poll would only cost.</summary>
+    public void Told(SeenSeat seen)
+    {
+        if (seen.Sighting.Leader is null || seen.Lease < LongestPoll || !_watches.TryGetValue(seen.Election, out var watch))
+            return;
+        watch.ToldUntil = clock.After(LongestPoll * 1.2);
+        watch.See(seen.Sighting);
+    }
+
+    /// <summary>From now on <paramref name="free"/> is called with each election whose seat was given back, unless a message is lost.</summary>
+    public void Listen(Action<string> free) => Change(() => _free = _free - free + free);
+
+    public async ValueTask DisposeAsync()
+    {
+        // Neither is waited for long: to cancel a statement the client asks the server, which may stand still.
+        _ = _closing.CancelAsync();
+        _wake.Set();
+        await (_listening ?? Task.CompletedTask).WaitAsync(SeatKeeper.CloseLimit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        EndAll(new ObjectDisposedException(nameof(PostgresStore)));
+    }
+
+    private void Change(Action change)
+    {
+        lock (_gate)
+        {
+            change();
+            _listening ??= Apart.Start(() => Task.Run(ListenAsync));
+        }
+    }
+
+    private async Task ListenAsync()
+    {
+        var closing = _closing.Token;
+        try
+        {
+            await using var connection = await settings.OpenAsync(LongestPoll, Answer, closing);
+            await schema.EnsureAsync(connection, closing);
+            connection.Notification += (_, told) => (told.Channel == Channel ? Ask : _free)?.Invoke(told.Payload);
+            await connection.RunAsync(
+                [new($"SET application_name = '{SessionSettings.Name} observer'"), new("SET idle_session_timeout = 0"), new($"LISTEN {Channel}"), new($"LISTEN {FreeChannel}")], closing);
+            var pollAt = long.MaxValue;
+            while (Wanted(ref pollAt) is { } elections)
+            {
+                closing.ThrowIfCancellationRequested();
+                if (elections.Count == 0)
+                    await connection.IdleAsync(_wake, pollAt);
+                else
+                    pollAt = Math.Min(pollAt, clock.After(await LookAsync(connection, elections)));
+            }
+        }
+        catch (Exception exception)
+        {
+            EndAll(closing.IsCancellationRequested ? new ObjectDisposedException(nameof(PostgresStore)) : errors.ForPeople(exception));
+        }
+    }
+
+    private void Ask(string election)
+    {
+        lock (_gate)
+            _asked.Add(election);
+    }
+
+    /// <summary>The elections to look at now; null ends the session, because nobody needs it any more.</summary>
+    private List<string>? Wanted(ref long pollAt)
+    {
+        lock (_gate)
+        {
+            if (_watches.IsEmpty && _free is null)
+            {
+                _listening = null;
+                return null;
+            }
+
+            var now = clock.GetTimestamp();
+            if (pollAt <= now)
+            {
+                _asked.UnionWith(_watches.Where(w => w.Value.ToldUntil <= now).Select(w => w.Key));
+                pollAt = _watches.Select(w => w.Value.ToldUntil).Where(until => until > now).Append(long.MaxValue).Min();
+            }
+
+            List<string> wanted = [.. _asked.Where(_watches.ContainsKey)];
+            _asked.Clear();
+            return wanted;
+        }
+    }
+
+    /// <summary>Tells the observers, and answers how soon to look again.</summary>
+    private async Task<TimeSpan> LookAsync(NpgsqlConnection connection, List<string> elections)
+    {
+        var seats = await connection.QueryAsync([SeatQuery.Of(elections)], row => SeatQuery.Read(row, clock), _closing.Token);
+        foreach (var seen in seats)
+            _watches.GetValueOrDefault(seen.Election)?.See(seen.Sighting);
+        return TimeSpan.FromTicks(Math.Clamp(seats.Min(s => s.Lease / 2 ?? LongestPoll).Ticks, ShortestPoll.Ticks, LongestPoll.Ticks));
+    }
+
+    private void EndAll(Exception reason)
+    {
+        List<Watch> ended;
+        lock (_gate)
+        {
+            (ended, _listening) = ([.. _watches.Values], null);
+            _watches.Clear();
+        }
+
+        ended.ForEach(w => w.Seat.End(reason));
+    }
+
+    private sealed class Watch(PostgresObservation all, ObservedSeat seat) : ISeatWatch
+    {
+        public ObservedSeat Seat => seat;
+
+        public Sighting? Newest { get; private set; }
+
+        public long ToldUntil { get; set; }
+
+        public void Begin() => all.Change(() =>
+        {
+            all._watches[seat.Election] = this;
+            all._asked.Add(seat.Election);
+            all._wake.Set();
+        });
+
+        public void End()
+        {
+            if (all._watches.TryRemove(KeyValuePair.Create(seat.Election, this)) && all._watches.IsEmpty)
+                all._wake.Set();
+        }
+
+        public void See(Sighting sighting)
+        {
+            // A free seat has no end that could have moved.
+            if (sighting.Leader is null && Newest is { Leader: null } last && last.Released == sighting.Released)
+                return;
+            Newest = sighting;
+            seat.Tell();
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>Gives seats back in one round trip: marks their terms, frees their locks, and wakes who waits.</summary>
+/// <remarks>
+/// Only the freeing must succeed: a row that somebody keeps locked goes without its mark, and a message that cannot be sent keeps nobody
+/// from the seat. The mark waits for no disk: after a crash none is believed.
+/// </remarks>
+internal sealed class GiveBackStatement(NpgsqlConnection connection, SeatKey keys)
+{
+    // Of a leader that fell silent nothing is marked but that its session has let go.
+    private const string Mark = """
+        UPDATE election_terms t SET released_token = CASE WHEN own.given THEN t.token ELSE t.released_token END,
+            lock_key = CASE WHEN own.given THEN t.lock_key ELSE own.old_key END
+        FROM unnest($1::text[], $2::bigint[], $3::bool[], $4::bigint[]) AS own (election, token, given, old_key)
+        WHERE t.ctid = (SELECT ctid FROM election_terms WHERE election = own.election AND token = own.token AND lock_key = $5 FOR UPDATE SKIP LOCKED)
+        """;
+
+    // In this order: whoever is woken by the end of the holder's lock finds the seat free. It can be repeated: unlocking what is not locked only warns.
+    private const string Free = """
+        SELECT count(pg_advisory_unlock(seat)), count(pg_advisory_unlock_shared(old)),
+            CASE WHEN $4 THEN concat(pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
+                set_config('idle_session_timeout', '0', false), set_config('statement_timeout', '0', false)) END
+        FROM unnest($1::bigint[], $2::bigint[]) AS s (seat, old)
+        """;
+
+    private readonly NpgsqlBatch _batch = connection.Batch([new(Mark), new(Free), new(PostgresObservation.TellFree)], apart: true);
+    private Task? _prepared;
+
+    /// <summary>With its last seat the session gives up the lock <paramref name="holder"/>, which wakes who waits, and takes the next key.</summary>
+    public async Task RunAsync(IReadOnlyList<HeldSeat> seats, long holder, bool isLast, CancellationToken cancellationToken)
+    {
+        var older = seats.Column(s => keys.Of(s.Candidacy).Older);
+        _batch.BatchCommands[0].With(seats.Column(s => s.Term.Election), seats.Column(s => s.Term.Token), seats.Column(s => s.IsGivenBack), older, holder);
+        var free = _batch.BatchCommands[1].With(seats.Column(s => keys.Of(s.Candidacy).Seat), older, holder, isLast);
+        // Of a seat without a term nobody has heard.
+        _batch.BatchCommands[2].With(seats.Where(s => !isLast && s.Term.Token > 0).Column(s => s.Term.Election));
+        await (_prepared ??= _batch.PrepareAsync(cancellationToken));
+        await _batch.RunForAsync(free, cancellationToken);
+    }
+}

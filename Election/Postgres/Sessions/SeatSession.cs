@@ -1,0 +1,85 @@
+using System.Data;
+using AspireElection.Timing;
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>A session at a real server; <see cref="SeatServer"/> opens it.</summary>
+internal sealed class SeatSession(NpgsqlConnection connection, PostgresSchema schema, int backend, int presence, long holderKey, TimeSpan bearsSilence) : ISeatSession
+{
+    private const string Beat = "SELECT pg_backend_pid(), set_config('idle_session_timeout', $1, false)";
+
+    private readonly CancellationTokenSource _abort = new();
+
+    public required TakeStatement Take { get; init; }
+
+    public required GiveBackStatement GiveBack { get; init; }
+
+    public required WaitStatement Wait { get; init; }
+
+    public bool IsOpen => connection.State == ConnectionState.Open && !_abort.IsCancellationRequested;
+
+    public async Task<TakeAnswer[]> TakeAsync(IReadOnlyList<Wish> wishes)
+    {
+        try
+        {
+            return await Take.RunAsync(wishes, holderKey, _abort.Token);
+        }
+        catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
+        {
+            // For the next try.
+            await schema.EnsureAsync(connection, _abort.Token);
+            throw;
+        }
+    }
+
+    public async Task GiveBackAsync(IReadOnlyList<HeldSeat> seats, bool isLast)
+    {
+        await GiveBack.RunAsync(seats, holderKey, isLast, _abort.Token);
+        if (isLast)
+            holderKey++;
+    }
+
+    public async Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections)
+    {
+        var register = WaiterRegister.Change(waiters, presence);
+        await using var batch = connection.Batch([register, Sql.Of(PostgresObservation.Tell, elections.Column(e => e))], apart: true);
+        // Observers that are not told look by themselves, a little later.
+        await batch.RunForAsync(register, _abort.Token);
+    }
+
+    public async Task<bool> BeatAsync(TimeSpan lease)
+    {
+        var beat = Sql.Of(Beat, Sql.Milliseconds(lease));
+        await using var batch = connection.Batch(lease == bearsSilence ? [beat] : [beat, SessionSettings.BearingSilence(lease)]);
+        batch.Timeout = Sql.Seconds(lease);
+        var answered = (int)(await batch.ExecuteScalarAsync(_abort.Token))!;
+        bearsSilence = lease;
+        return answered == backend;
+    }
+
+    public Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting) => Wait.RunAsync(holder, waiting, _abort.Token);
+
+    public Task IdleAsync(Wake wake, long until) => connection.IdleAsync(wake, until);
+
+    public void Abort() => _ = _abort.CancelAsync();
+
+    public ValueTask DisposeAsync() => connection.DisposeAsync();
+
+    /// <summary>
+    /// Goes through two terms of an election that nobody else stands in, in a transaction that is taken back. What runs for the first time is
+    /// compiled, planned and cached first: tens of milliseconds, in which a killed leader would have no successor.
+    /// </summary>
+    public async Task RehearseAsync(Candidacy first)
+    {
+        var rehearsal = new Candidacy($"{SessionSettings.Name} rehearsal {backend}", first.Id, first.LeaseDuration);
+        await connection.RunAsync([new("BEGIN"), new("SET LOCAL idle_in_transaction_session_timeout = '10s'")], _abort.Token);
+        for (var pass = 0; pass < 2; pass++)
+        {
+            await Take.RunAsync([new Wish(rehearsal, 0, string.Empty, 0, 0)], holderKey, _abort.Token);
+            await GiveBackAsync([new HeldSeat(rehearsal, 0, 0)], isLast: false);
+        }
+
+        await connection.RunAsync([new("ROLLBACK")], _abort.Token);
+    }
+}

@@ -1,0 +1,93 @@
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>
+/// The statement that takes seats; it never waits. The row of an election tells of its last term. The seat's advisory lock makes the term the
+/// only one, also where somebody emptied the tables. <c>docs/postgres.md</c> has the whole picture.
+/// </summary>
+internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, string serverStart, TimeSpan lease)
+{
+    // A shared lock that cannot be had shows that its owner lives. $13: this session's holder key, $14: the lease in ms, $15: the server's start.
+    private static readonly string Text = $"""
+        WITH server AS MATERIALIZED (
+            -- The marker is unlogged: after a crash, a promotion or a restore it is another one, and the last commits may be lost.
+            SELECT concat(mark) AS mark, concat($15::text, mark) AS epoch, (date_part('epoch', made) * 1e6)::bigint AS born,
+                greatest(0, 1000 * date_part('epoch', now() - greatest(pg_postmaster_start_time(), coalesce(made, now())))) AS age_ms
+            FROM (SELECT) AS once LEFT JOIN election_marker ON one),
+        seat AS MATERIALIZED (
+            SELECT wish.*, epoch, better, last.token AS before, lease_ms AS lease_before, lock_key AS holder, lease_ms - age_ms AS left_ms,
+                CASE WHEN last.mark = server.mark THEN released END AS given_back,
+                CASE
+                    WHEN NOT released AND NOT pg_try_advisory_xact_lock_shared(lock_key)
+                        AND (lock_key = old_key OR NOT pg_try_advisory_xact_lock_shared(seat_key)) THEN 'held'
+                    -- The locks went with a restart, and a leader may still trust. After a crash no release is believed.
+                    WHEN server_epoch <> epoch AND lease_ms > age_ms AND outlasted <> concat(last.token, ' ', epoch)
+                        AND (last.mark <> server.mark OR (NOT released AND last.incarnation <> wish.incarnation)) THEN 'outlast'
+                    WHEN alive > coalesce(last.token, 0) OR (alive > 0 AND alive < born) THEN 'forgotten'
+                    WHEN better > CASE WHEN coalesce(last.token, 0) = freed THEN patience ELSE 0 END THEN 'better'
+                    -- All of that was said of a row that must still be the last one.
+                    WHEN last.token IS NOT NULL AND NOT EXISTS (
+                        SELECT FROM election_terms t WHERE t.ctid = last.ctid AND t.token = last.token FOR UPDATE SKIP LOCKED) THEN 'busy'
+                    WHEN NOT pg_try_advisory_lock(seat_key) THEN 'busy'
+                    -- Older versions hold this key alone. Shared, it keeps them out, and not the same name in another schema.
+                    WHEN pg_try_advisory_lock_shared(old_key) THEN 'taken'
+                    WHEN pg_advisory_unlock(seat_key) THEN 'busy'
+                END AS answer
+            FROM server
+            CROSS JOIN unnest($1::text[], $2::bigint[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::int[], $8::bigint[], $9::bigint[], $10::text[], $11::bigint[], $12::int[])
+                WITH ORDINALITY AS wish (election, seat_key, old_key, node_id, incarnation, address, priority, seen, alive, outlasted, freed, patience, n)
+            LEFT JOIN LATERAL (
+                SELECT ctid, token, incarnation, lease_ms, lock_key, server_epoch, token = released_token AS released, split_part(server_epoch, '/', 3) AS mark
+                FROM election_terms WHERE election = wish.election LIMIT 1) AS last ON true
+            CROSS JOIN LATERAL (
+                SELECT count(*) AS better FROM election_waiters w
+                WHERE w.election = wish.election AND (wish.priority, w.node_id, w.incarnation) < (w.priority, wish.node_id, wish.incarnation)
+                    AND NOT pg_try_advisory_xact_lock_shared({WaiterRegister.Class}, presence)) AS line),
+        taken AS (
+            INSERT INTO election_terms AS t (election, lock_key, node_id, incarnation, address, priority, lease_ms, backend_pid, server_epoch, since, token)
+            SELECT election, $13, node_id, incarnation, address, priority, $14, pg_backend_pid(), epoch, now(),
+                greatest(before + 1, seen + 1, (date_part('epoch', clock_timestamp()) * 1e6)::bigint)
+            FROM seat WHERE answer = 'taken'
+            ON CONFLICT (election) DO UPDATE SET token = greatest(t.token + 1, excluded.token), lock_key = $13, node_id = excluded.node_id,
+                incarnation = excluded.incarnation, address = excluded.address, priority = excluded.priority, lease_ms = $14,
+                backend_pid = excluded.backend_pid, server_epoch = excluded.server_epoch, since = excluded.since
+            RETURNING election, token)
+        SELECT n, answer, coalesce(token, before, 0), given_back, holder, better, left_ms, epoch,
+            -- From now on the server ends this session when it is silent for a lease.
+            CASE WHEN token IS NOT NULL THEN (SELECT set_config('idle_session_timeout', $14::text, false) || set_config('statement_timeout', ($14 / 2 + 1)::text, false)) END,
+            -- The commit waits for the disk only where a crash could hide more than the row before tells. It never waits for a standby.
+            CASE WHEN token IS NOT NULL AND (token > greatest(before, seen) + 1 AND lease_before >= $14) IS NOT TRUE THEN set_config('synchronous_commit', 'local', true) END
+        FROM seat FULL JOIN taken USING (election) -- FULL is never a nested loop, which thousands of seats could not afford.
+        """;
+
+    private readonly NpgsqlBatch _batch = connection.Batch([new(Text)]);
+    private Task? _prepared;
+
+    /// <summary>What came of each wish, in their order. The end of the lock <paramref name="holder"/> will tell others that these seats are free.</summary>
+    public async Task<TakeAnswer[]> RunAsync(IReadOnlyList<Wish> wishes, long holder, CancellationToken cancellationToken)
+    {
+        var who = wishes.Select(w => w.Candidacy).ToArray();
+        _batch.BatchCommands[0].With(
+            who.Column(c => c.Election), who.Column(c => keys.Of(c).Seat), who.Column(c => keys.Of(c).Older), who.Column(c => c.Id.NodeId),
+            who.Column(c => c.Id.Incarnation), who.Column(c => c.Address), who.Column(c => c.Priority), who.Column(c => c.HighestToken),
+            wishes.Column(w => w.Alive), wishes.Column(w => w.Outlasted), wishes.Column(w => w.Freed), wishes.Column(w => w.Patience),
+            holder, (long)Math.Ceiling(lease.TotalMilliseconds), serverStart);
+        await (_prepared ??= _batch.PrepareAsync(cancellationToken));
+        var answers = new TakeAnswer[wishes.Count];
+        await using var reader = await _batch.ExecuteReaderAsync(cancellationToken);
+        while (await reader.ReadAsync(cancellationToken))
+            answers[reader.GetInt64(0) - 1] = AnswerOf(reader);
+        return answers;
+    }
+
+    private static TakeAnswer AnswerOf(NpgsqlDataReader row) => row.GetString(1) switch
+    {
+        "taken" => new TakeAnswer.Taken(row.GetInt64(2), row.IsDBNull(3) ? null : row.GetBoolean(3)),
+        "held" => new TakeAnswer.Held(row.GetInt64(4)),
+        "better" => new TakeAnswer.BetterWait((int)row.GetInt64(5), row.GetInt64(2)),
+        "outlast" => new TakeAnswer.Outlast($"{row.GetInt64(2)} {row.GetString(7)}", TimeSpan.FromMilliseconds(Math.Ceiling(row.GetDouble(6)))),
+        "forgotten" => new TakeAnswer.Forgotten(),
+        _ => new TakeAnswer.Busy(),
+    };
+}
