@@ -1,4 +1,3 @@
-using System.Data;
 using System.Globalization;
 using Npgsql;
 
@@ -63,14 +62,13 @@ internal sealed class PostgresSchema(ConnectionSettings settings, PostgresErrors
         try
         {
             // Only where it is missing: to ask for it takes a right on the database.
-            var own = settings.Schema is { } name && errors.Schema is null ? $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(name)};" : null;
+            var own = settings.Schema is { } name && !found.HasPlace ? $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(name)};" : null;
             // IF NOT EXISTS alone is no guard: two that create the same table at one time meet in the catalog (23505).
             var guard = string.Create(CultureInfo.InvariantCulture, $"SELECT pg_advisory_xact_lock({SeatKey.OfSchema})");
-            await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, cancellationToken);
+            // One round trip: inside a transaction the server would bear the silence of a frozen leader for ever.
             // Without waiting for a standby: one that is away must not keep everybody from leading.
-            await using var create = new NpgsqlCommand($"{guard}; SET LOCAL synchronous_commit = 'local'; {own}{Create}", connection) { CommandTimeout = SecondsToCreate };
+            await using var create = new NpgsqlCommand($"{guard}, set_config('synchronous_commit', 'local', true); {own}{Create}", connection) { CommandTimeout = SecondsToCreate };
             await create.ExecuteNonQueryAsync(cancellationToken);
-            await transaction.CommitAsync(cancellationToken);
         }
         catch (PostgresException exception) when (found.Suffice && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
@@ -91,9 +89,9 @@ internal sealed class PostgresSchema(ConnectionSettings settings, PostgresErrors
         if (row[3] is string foreign)
             throw errors.Unfit($"the table {foreign} is there already and is not the election's; rename it, or give the election a schema of its own (Search Path in the connection string, or PostgresStore.Schema)");
         errors.Schema = row[4] as string;
-        return new Tables(row.GetBoolean(0), row.GetBoolean(2), row[5] as string);
+        return new Tables(row.GetBoolean(0), row.GetBoolean(2), row[4] is string, row[5] as string);
     }
 
     /// <summary>What there is, and where. An election can do without the register of who waits.</summary>
-    public sealed record Tables(bool Suffice, bool HasRegister, string? Schema);
+    public sealed record Tables(bool Suffice, bool HasRegister, bool HasPlace, string? Schema);
 }

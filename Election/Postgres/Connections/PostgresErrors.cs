@@ -29,7 +29,7 @@ internal sealed class PostgresErrors
         repeated < MostRepeats && refused.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected;
 
     /// <summary>Whether the same statement may well succeed in a moment.</summary>
-    public static bool Pass(Exception exception) => exception is PostgresException refused &&
+    public static bool IsTransient(Exception exception) => exception is PostgresException refused &&
         (AskToRepeat(refused, 0) || refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.UndefinedTable);
 
     /// <summary>Whether the server or the line to it is to blame, rather than a caller or this code.</summary>
@@ -63,7 +63,7 @@ internal sealed class PostgresErrors
         PostgresErrorCodes.InvalidAuthorizationSpecification => "the user was refused; see the user name and pg_hba.conf",
         PostgresErrorCodes.InvalidCatalogName => "the database does not exist; create it, or name another one",
         PostgresErrorCodes.TooManyConnections =>
-            "no connection is left; raise max_connections: each process takes up to eight",
+            "no connection is left; raise max_connections: a process usually takes three to seven",
         PostgresErrorCodes.CannotConnectNow => "the server is starting or shutting down; it is tried again",
         PostgresErrorCodes.InsufficientPrivilege =>
             $"a permission is missing: {FirstLine(refused.MessageText)}; as the owner of the schema: GRANT USAGE, CREATE ON SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}; " +

@@ -81,7 +81,7 @@ internal static class Sql
         if (woken.IsCompleted)
             return;
         using var enough = new CancellationTokenSource();
-        var read = connection.WaitAsync(enough.Token);
+        var read = connection.State == ConnectionState.Open ? connection.WaitAsync(enough.Token) : Task.FromException(new NpgsqlException("the session has ended"));
         if (await Task.WhenAny(woken, read) == read)
             wake.Set();
         else

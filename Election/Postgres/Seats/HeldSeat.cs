@@ -28,4 +28,17 @@ internal sealed class HeldSeat(Candidacy candidacy, long token, long endsAt)
     public Task Free => _free.Task;
 
     public void SetFree() => _free.TrySetResult();
+
+    /// <summary>Has its leader renew at once, and so find that the term is over.</summary>
+    public void TellLeader()
+    {
+        try
+        {
+            Candidacy.RenewNow();
+        }
+        catch (Exception)
+        {
+            // The callback of one must not keep the others from being told.
+        }
+    }
 }

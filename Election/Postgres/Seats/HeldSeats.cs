@@ -93,7 +93,7 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
             _ended = [];
         }
 
-        silent.ForEach(s => s.Candidacy.RenewNow());
+        silent.ForEach(s => s.TellLeader());
         return ended;
     }
 

@@ -9,6 +9,8 @@ internal sealed class HolderWatches(SeatKeeper keeper, SeatLines lines)
     /// <summary>By holder; null while the session is being opened.</summary>
     private readonly Dictionary<long, ISeatSession?> _sessions = [];
 
+    private enum Outcome { GoesOn, HolderEnded, Broke }
+
     public bool IsEmpty => _sessions.Count == 0;
 
     /// <summary>Waits for those who hold the seats now, and no more for others.</summary>
@@ -24,36 +26,36 @@ internal sealed class HolderWatches(SeatKeeper keeper, SeatLines lines)
     private async Task StepAsync(long holder, ISeatSession? session)
     {
         _sessions[holder] = session;
-        bool? hasEnded = false;
+        var outcome = Outcome.GoesOn;
         try
         {
             keeper.Listen();
             if (session is null)
                 session = await keeper.OpenAsync();
-            else
-                hasEnded = await session.WaitAsync(holder, [.. lines.ByHolder[holder].Select(l => l.First)]);
+            else if (await session.WaitAsync(holder, [.. lines.ByHolder[holder].Select(l => l.First)]))
+                outcome = Outcome.HolderEnded;
         }
         catch (Exception)
         {
             // Whatever it was: who waits asks for itself, and is told then.
-            hasEnded = null;
+            outcome = Outcome.Broke;
         }
 
-        keeper.Post(() => GoOn(holder, session, hasEnded));
+        keeper.Post(() => GoOn(holder, session, outcome));
     }
 
-    private void GoOn(long holder, ISeatSession? session, bool? hasEnded)
+    private void GoOn(long holder, ISeatSession? session, Outcome outcome)
     {
         List<SeatLine> waiting = [.. lines.ByHolder.GetValueOrDefault(holder) ?? []];
-        if (hasEnded == false && waiting.Count > 0)
+        if (outcome == Outcome.GoesOn && waiting.Count > 0)
         {
             _ = StepAsync(holder, session);
             return;
         }
 
         _sessions.Remove(holder);
-        waiting.ForEach(hasEnded is null ? lines.BrokeOff : line => lines.TryNow(line.Election));
-        if (session is not null && (hasEnded is null || !keeper.Adopt(session)))
+        waiting.ForEach(outcome == Outcome.Broke ? lines.BrokeOff : line => lines.TryNow(line.Election));
+        if (session is not null && (outcome == Outcome.Broke || !keeper.Adopt(session)))
             _ = keeper.CloseAsync(session, TimeSpan.Zero);
     }
 }

@@ -48,17 +48,17 @@ internal sealed class SeatKeeper : IAsyncDisposable
     public async Task<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         var waiter = new SeatWaiter(candidacy);
-        using var cancelled = cancellationToken.UnsafeRegister(_ => waiter.TrySetCanceled(cancellationToken), null);
-        using var closed = _closing.Token.UnsafeRegister(_ => waiter.TrySetCanceled(cancellationToken), null);
         Post(() => _lines.Join(waiter));
-        try
+        using var closed = _closing.Token.UnsafeRegister(_ => waiter.TrySetCanceled(cancellationToken), null);
+        using var cancelled = cancellationToken.UnsafeRegister(Leave, null);
+        return await waiter.Task;
+
+        void Leave(object? state)
         {
-            return await waiter.Task;
-        }
-        catch (OperationCanceledException)
-        {
-            Post(() => _lines.Leave(waiter));
-            throw;
+            // In line before the next campaign, which follows the cancellation.
+            _posted.Enqueue(() => _lines.Leave(waiter));
+            waiter.TrySetCanceled(cancellationToken);
+            _wake.Set();
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class SeatKeeper : IAsyncDisposable
 
     public void Listen() => _server.Listen(HeardFree);
 
-    /// <summary>The loop's own session, where all there is to do is to wait for one seat: such a follower needs no second one.</summary>
+    /// <summary>The loop's own session, where all there is to do is to wait for one seat. With more it is kept, to take those that are given back one by one.</summary>
     public ISeatSession? Lend() => _lines.Count == 1 && Held.IsEmpty && _turns.NextAt == long.MaxValue ? Interlocked.Exchange(ref _session, null) : null;
 
     /// <summary>Makes it the loop's own session; false where it has one.</summary>
@@ -182,9 +182,9 @@ internal sealed class SeatKeeper : IAsyncDisposable
         if (Interlocked.Exchange(ref _session, null) is not { } session)
             return;
         var lost = Held.Lose();
-        lost.ForEach(s => s.Candidacy.RenewNow());
+        lost.ForEach(s => s.TellLeader());
         Held.NextEnded().ForEach(_lines.Free);
-        _lines.TryAllNow();
+        _lines.AllBrokeOff();
         // Closing it frees its seats. Their leaders were told, but may be held up: it is kept, without a heartbeat, until their trust is over.
         if (lost.Count > 0 && session.IsOpen && !_closing.IsCancellationRequested)
             _ = CloseAsync(session, lost.Max(s => s.Lease));

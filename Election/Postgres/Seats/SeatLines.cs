@@ -95,14 +95,14 @@ internal sealed class SeatLines(HeldSeats held, SeatNews news, TimeProvider cloc
         Plan(line, 0);
     }
 
-    public void TryAllNow() => _all.Keys.ToList().ForEach(TryNow);
-
-    /// <summary>The session that waited for the end of its holder is gone, or could not be opened.</summary>
+    /// <summary>A session that it depends on is gone or could not be opened; the server may be gone, too.</summary>
     public void BrokeOff(SeatLine line)
     {
         line.Waiters.ForEach(w => _broken.BrokeOff(w.Candidacy));
         Plan(line, line.BackOff());
     }
+
+    public void AllBrokeOff() => _all.Values.ToList().ForEach(BrokeOff);
 
     /// <summary>The register knows who waits only while the session lives that told it.</summary>
     public void RegisterAnew()

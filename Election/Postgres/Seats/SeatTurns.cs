@@ -59,19 +59,20 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatNews news, 
 
     private async Task GiveBackAsync(ISeatSession session, List<HeldSeat> ended)
     {
+        var isLast = held.IsEmpty;
         try
         {
             // After a very short term its leader is still on the register, and others would leave the seat to it.
             if (news.IsOfWaiters)
                 await news.TellAsync(session);
-            await session.GiveBackAsync(ended, isLast: held.IsEmpty);
+            await session.GiveBackAsync(ended, isLast);
             _failures = 0;
         }
         catch (Exception exception)
         {
             held.GiveBackAgain(ended);
-            // Giving up the session would end the terms of all the others on it.
-            if (exception is not NpgsqlException || !session.IsOpen || ++_failures >= MostFailures)
+            // Repeated only to save the terms of others: to give up the session frees these seats, too.
+            if (exception is not NpgsqlException || !session.IsOpen || isLast || ++_failures % MostFailures == 0)
                 throw;
             await Task.Delay(SeatKeeper.Pause, clock);
             return;
@@ -95,7 +96,7 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatNews news, 
             // A lock outlives the statement that took it, though the statement failed.
             await session.GiveBackAsync(due.ConvertAll(line => new HeldSeat(line.First, 0, 0)), isLast: false);
             due.ForEach(line => lines.Refuse(line, new TakeAnswer.Busy()));
-            due.FindAll(line => line.IsStuck || !PostgresErrors.Pass(exception)).ForEach(line => lines.Fail(line, errors.ForPeople(exception)));
+            due.FindAll(line => line.IsStuck || !PostgresErrors.IsTransient(exception)).ForEach(line => lines.Fail(line, errors.ForPeople(exception)));
             return;
         }
 

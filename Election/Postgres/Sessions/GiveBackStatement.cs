@@ -17,7 +17,7 @@ internal sealed class GiveBackStatement(NpgsqlConnection connection, SeatKey key
         WHERE t.ctid = (SELECT ctid FROM election_terms WHERE election = own.election AND token = own.token AND lock_key = $5 FOR UPDATE SKIP LOCKED)
         """;
 
-    // In this order: whoever is woken by the end of the holder's lock finds the seat free. It can be repeated: unlocking what is not locked only warns.
+    // In this order: whoever is woken by the end of the holder's lock finds the seat free. Unlocking what is not locked only warns.
     private const string Free = """
         SELECT count(pg_advisory_unlock(seat)), count(pg_advisory_unlock_shared(old)),
             CASE WHEN $4 THEN concat(pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),

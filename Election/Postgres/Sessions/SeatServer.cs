@@ -41,7 +41,8 @@ internal sealed class SeatServer(
                 GiveBack = new GiveBackStatement(connection, keys),
                 Wait = new WaitStatement(connection, members, observation, clock),
             };
-            await session.RehearseAsync(first);
+            using (cancellationToken.Register(session.Abort))
+                await session.RehearseAsync(first);
             return session;
         }
         catch

@@ -23,7 +23,7 @@ internal sealed class SeatSession(NpgsqlConnection connection, PostgresSchema sc
     {
         try
         {
-            return await Take.RunAsync(wishes, holderKey, _abort.Token);
+            return await Take.RunAsync(wishes, holderKey, bearsSilence, _abort.Token);
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
@@ -76,7 +76,7 @@ internal sealed class SeatSession(NpgsqlConnection connection, PostgresSchema sc
         await connection.RunAsync([new("BEGIN"), new("SET LOCAL idle_in_transaction_session_timeout = '10s'")], _abort.Token);
         for (var pass = 0; pass < 2; pass++)
         {
-            await Take.RunAsync([new Wish(rehearsal, 0, string.Empty, 0, 0)], holderKey, _abort.Token);
+            await Take.RunAsync([new Wish(rehearsal, 0, string.Empty, 0, 0)], holderKey, bearsSilence, _abort.Token);
             await GiveBackAsync([new HeldSeat(rehearsal, 0, 0)], isLast: false);
         }
 

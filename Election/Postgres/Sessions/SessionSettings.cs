@@ -29,6 +29,8 @@ internal static class SessionSettings
         ("plan_cache_mode", "force_generic_plan"),
         ("enable_seqscan", "off"),
         ("enable_bitmapscan", "off"),
+        ("enable_memoize", "off"),
+        ("enable_material", "off"),
         ("jit", "off"),
         ("default_transaction_isolation", "read committed"),
         ("synchronous_commit", "off"));

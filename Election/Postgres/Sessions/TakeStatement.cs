@@ -8,7 +8,8 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, string serverStart, TimeSpan lease)
 {
-    // A shared lock that cannot be had shows that its owner lives. $13: this session's holder key, $14: the lease in ms, $15: the server's start.
+    // A shared lock that cannot be had shows that its owner lives.
+    // $13: this session's holder key, $14: the lease in ms, $15: the server's start, $16: the longest lease of the session's seats.
     private static readonly string Text = $"""
         WITH server AS MATERIALIZED (
             -- The marker is unlogged: after a crash, a promotion or a restore it is another one, and the last commits may be lost.
@@ -17,7 +18,9 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
             FROM (SELECT) AS once LEFT JOIN election_marker ON one),
         seat AS MATERIALIZED (
             SELECT wish.*, epoch, better, last.token AS before, lease_ms AS lease_before, lock_key AS holder, lease_ms - age_ms AS left_ms,
-                CASE WHEN last.mark = server.mark THEN released END AS given_back,
+                -- Older versions mark the row late, and say so by their session's name until then.
+                CASE WHEN last.mark = server.mark THEN released OR (lock_key = old_key AND concat('{SessionSettings.Name} released ', last.token)
+                    IS NOT DISTINCT FROM (SELECT (pg_stat_get_activity(backend_pid)).application_name)) END AS given_back,
                 CASE
                     WHEN NOT released AND NOT pg_try_advisory_xact_lock_shared(lock_key)
                         AND (lock_key = old_key OR NOT pg_try_advisory_xact_lock_shared(seat_key)) THEN 'held'
@@ -28,7 +31,7 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
                     WHEN better > CASE WHEN coalesce(last.token, 0) = freed THEN patience ELSE 0 END THEN 'better'
                     -- All of that was said of a row that must still be the last one.
                     WHEN last.token IS NOT NULL AND NOT EXISTS (
-                        SELECT FROM election_terms t WHERE t.ctid = last.ctid AND t.token = last.token FOR UPDATE SKIP LOCKED) THEN 'busy'
+                        SELECT FROM election_terms t WHERE t.ctid = last.ctid AND t.token = last.token AND (t.token = t.released_token) = released FOR UPDATE SKIP LOCKED) THEN 'busy'
                     WHEN NOT pg_try_advisory_lock(seat_key) THEN 'busy'
                     -- Older versions hold this key alone. Shared, it keeps them out, and not the same name in another schema.
                     WHEN pg_try_advisory_lock_shared(old_key) THEN 'taken'
@@ -38,7 +41,7 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
             CROSS JOIN unnest($1::text[], $2::bigint[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::int[], $8::bigint[], $9::bigint[], $10::text[], $11::bigint[], $12::int[])
                 WITH ORDINALITY AS wish (election, seat_key, old_key, node_id, incarnation, address, priority, seen, alive, outlasted, freed, patience, n)
             LEFT JOIN LATERAL (
-                SELECT ctid, token, incarnation, lease_ms, lock_key, server_epoch, token = released_token AS released, split_part(server_epoch, '/', 3) AS mark
+                SELECT ctid, token, incarnation, lease_ms, lock_key, backend_pid, server_epoch, token = released_token AS released, split_part(server_epoch, '/', 3) AS mark
                 FROM election_terms WHERE election = wish.election LIMIT 1) AS last ON true
             CROSS JOIN LATERAL (
                 SELECT count(*) AS better FROM election_waiters w
@@ -55,7 +58,7 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
             RETURNING election, token)
         SELECT n, answer, coalesce(token, before, 0), given_back, holder, better, left_ms, epoch,
             -- From now on the server ends this session when it is silent for a lease.
-            CASE WHEN token IS NOT NULL THEN (SELECT set_config('idle_session_timeout', $14::text, false) || set_config('statement_timeout', ($14 / 2 + 1)::text, false)) END,
+            CASE WHEN token IS NOT NULL THEN (SELECT set_config('idle_session_timeout', $16, false) || set_config('statement_timeout', ($14 / 2 + 1)::text, false)) END,
             -- The commit waits for the disk only where a crash could hide more than the row before tells. It never waits for a standby.
             CASE WHEN token IS NOT NULL AND (token > greatest(before, seen) + 1 AND lease_before >= $14) IS NOT TRUE THEN set_config('synchronous_commit', 'local', true) END
         FROM seat FULL JOIN taken USING (election) -- FULL is never a nested loop, which thousands of seats could not afford.
@@ -65,14 +68,14 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
     private Task? _prepared;
 
     /// <summary>What came of each wish, in their order. The end of the lock <paramref name="holder"/> will tell others that these seats are free.</summary>
-    public async Task<TakeAnswer[]> RunAsync(IReadOnlyList<Wish> wishes, long holder, CancellationToken cancellationToken)
+    public async Task<TakeAnswer[]> RunAsync(IReadOnlyList<Wish> wishes, long holder, TimeSpan longestLease, CancellationToken cancellationToken)
     {
         var who = wishes.Select(w => w.Candidacy).ToArray();
         _batch.BatchCommands[0].With(
             who.Column(c => c.Election), who.Column(c => keys.Of(c).Seat), who.Column(c => keys.Of(c).Older), who.Column(c => c.Id.NodeId),
             who.Column(c => c.Id.Incarnation), who.Column(c => c.Address), who.Column(c => c.Priority), who.Column(c => c.HighestToken),
             wishes.Column(w => w.Alive), wishes.Column(w => w.Outlasted), wishes.Column(w => w.Freed), wishes.Column(w => w.Patience),
-            holder, (long)Math.Ceiling(lease.TotalMilliseconds), serverStart);
+            holder, (long)Math.Ceiling(lease.TotalMilliseconds), serverStart, Sql.Milliseconds(longestLease));
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         var answers = new TakeAnswer[wishes.Count];
         await using var reader = await _batch.ExecuteReaderAsync(cancellationToken);

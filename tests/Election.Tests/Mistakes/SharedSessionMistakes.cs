@@ -23,7 +23,7 @@ internal static class SharedSessionMistakes
         new("no waiting out of a restart", "the locks are gone, and the old leaders still trust",
             new Edit(Line, "clock.After(last.Left)", "clock.GetTimestamp()")),
         new("the end of a session ends nothing", "a leader without a lock hears of it at its next renewal only",
-            new Edit(Keeper, "        lost.ForEach(s => s.Candidacy.RenewNow());\n", "")),
+            new Edit(Keeper, "        lost.ForEach(s => s.TellLeader());\n", "")),
         new("the end of a holder's session wakes nobody", "a killed leader has no successor",
             new Edit(Watches, "line => lines.TryNow(line.Election)", "line => lines.Refuse(line, new TakeAnswer.BetterWait(10_000, 0))")),
         new("what is told is not looked at", "a seat that was given back beside others is found by the next wait",

@@ -19,7 +19,7 @@ internal static class PostgresMistakes
     public static IReadOnlyList<StoreMistake> ThatHang { get; } =
     [
         new(new("a silent session is kept", "a frozen leader has no successor at all",
-                new Edit(Take, "set_config('idle_session_timeout', $14::text, false)", "set_config('idle_session_timeout', '0', false)")),
+                new Edit(Take, "set_config('idle_session_timeout', $16, false)", "set_config('idle_session_timeout', '0', false)")),
             Sessions("A_silent_session_is_ended_by_the_server_after_the_lease")),
         new(new("a promotion goes unnoticed", "the promoted server has the row of the term and not its lock",
                 new Edit(Take, "concat($15::text, mark) AS epoch", "left($15::text, 0) AS epoch")),
@@ -76,6 +76,9 @@ internal static class PostgresMistakes
         new(new("a known term forgotten over a wipe", "an emptied database hands out a seat that somebody still trusts in",
                 new Edit(Take, "alive > coalesce(last.token, 0) OR (alive > 0 AND alive < born)", "false")),
             Conforms("A_seat_known_to_be_held_is_not_taken_before_its_end_from_a_store_that_lost_its_data")),
+        new(new("a lost session says nothing of the leader", "it may have renewed until the server was gone",
+                new Edit("Postgres/Seats/SeatLines.cs", "ForEach(BrokeOff)", "ForEach(line => Plan(line, 0))")),
+            new Fact(typeof(FitnessTests), "Who_waited_waits_out_a_term_that_the_store_has_lost_from_the_moment_its_wait_broke_off", [true])),
         new(new("anchored before the wait", "trust is counted from a request that was sent before the seat was free",
                 new Edit("Postgres/Seats/SeatTurns.cs", "lines.Grant(due[i], taken, anchor)", "lines.Grant(due[i], taken, anchor - clock.TimestampFrequency)")),
             Conforms("A_grant_after_waiting_is_anchored_after_the_release")),

@@ -51,8 +51,8 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         const string Oldest = "SELECT coalesce(max(age(backend_xmin)), 0) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter'";
         var store = NewStore();
         var leader = await Acquire(store, Stand("leader"));
-        var waiting = Acquire(store, Stand("waiter"));
-        await UntilWaiting(1);
+        var waiting = Acquire(NewStore(), Stand("waiter"));
+        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter' AND wait_event = 'advisory'") == 1, "it waits");
         await AskAsync<object>("CREATE TABLE IF NOT EXISTS grace_tests (id int); SELECT 1");
         for (var write = 0; write < 50; write++)
             await AskAsync<object>("INSERT INTO grace_tests VALUES (1) RETURNING id");
@@ -85,7 +85,6 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         var store = NewStore();
         var leader = await Acquire(store, Stand("leader"));
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
-        // While its session is open, the session's name says the same.
         await store.DisposeAsync();
         Assert.True((await Acquire(NewStore(), Stand("later"))).GivenBack);
     }

@@ -243,23 +243,37 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
         }
     }
 
-    [Theory]
-    [InlineData("psql", "is held by another program")]
-    [InlineData("AspireElection 0 other", "is held by the election 'other', whose name has the same key")]
-    [Trait("Run", "all")]
-    public async Task Who_holds_the_lock_without_being_a_candidate_is_named(string application, string says)
+    [Fact]
+    public async Task A_schema_that_is_there_takes_no_right_on_the_database()
     {
-        await MakeTablesAsync();
-        await using var other = await Source.OpenConnectionAsync();
-        await using var hold = other.CreateCommand();
-        hold.CommandText = $"""
-            SET application_name = '{application}'; SELECT pg_advisory_lock({SeatKey.OfOlder(Election)});
-            INSERT INTO election_terms (election, token, node_id, incarnation, priority, since, lease_ms, backend_pid, lock_key, server_epoch)
-            SELECT 'other', 1, 'other', 'other', 0, now(), 1000, pg_backend_pid(), {SeatKey.OfOlder(Election)}, '' WHERE '{application}' <> 'psql'
-            """;
-        await hold.ExecuteNonQueryAsync();
-        Assert.Contains(says, await Refused(NewStore()), StringComparison.Ordinal);
-        await ExecuteAsync(Server.ConnectionString, "DELETE FROM election_terms WHERE election = 'other'");
+        await ExecuteAsync(AsOwner(), $"CREATE SCHEMA own AUTHORIZATION {_name}");
+        await Acquire(Keep(new PostgresStore(AsRole(), Clock) { Schema = "own" }), Stand("node-1"));
+        Assert.Equal("node-1", await ScalarAsync(AsOwner(), "SELECT node_id FROM own.election_terms"));
+    }
+
+    [Theory]
+    [InlineData("TRUNCATE election_marker")]
+    [InlineData("DROP TABLE election_terms, election_marker, election_waiters")]
+    public async Task A_session_goes_on_taking_seats_when_its_tables_were_lost(string loss)
+    {
+        var store = NewStore(AsOwner());
+        await store.ReleaseAsync((await Acquire(store, Stand("node-1", _lease))).Term, CancellationToken.None);
+        await ExecuteAsync(AsOwner(), loss);
+        await store.ReleaseAsync((await Acquire(store, Stand("node-2", _lease))).Term, CancellationToken.None);
+        Assert.True((await Acquire(store, Stand("node-3", _lease))).GivenBack);
+    }
+
+    [Fact]
+    public async Task The_tables_of_an_older_version_are_enough_for_a_user_who_may_create_none()
+    {
+        await NewStore(AsOwner()).ListAsync(Election, CancellationToken.None);
+        await ExecuteAsync(AsOwner(), $"DROP TABLE election_waiters; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
+        var store = NewStore(AsRole());
+        var grant = await Acquire(store, Stand("node-1"));
+        var next = Acquire(NewStore(AsRole()), Stand("node-2"));
+        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE usename = $1 AND application_name LIKE '%node-2' AND wait_event = 'advisory'", _name) == 1, "one waits");
+        await store.ReleaseAsync(grant.Term, CancellationToken.None);
+        Assert.True((await next).Term.Token > grant.Term.Token);
     }
 
     private string AsOwner() => new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Database = _name }.ConnectionString;

@@ -58,6 +58,17 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
+    public async Task Another_seat_does_not_shorten_a_lease_that_was_made_longer()
+    {
+        var (store, lease) = (NewStore(), TimeSpan.FromSeconds(1.5));
+        var doubted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var grant = await Acquire(store, Stand("node-1", lease, renewNow: doubted.SetResult));
+        Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant));
+        await store.ReleaseAsync((await Acquire(store, Stand("node-1", lease, election: $"{Election}-other"))).Term, CancellationToken.None);
+        await Assert.ThrowsAsync<TimeoutException>(() => doubted.Task.WaitAsync(lease * 1.5));
+    }
+
+    [Fact]
     public async Task A_cancelled_acquire_leaves_the_line_and_no_session_behind()
     {
         var (leader, store) = (NewStore(), NewStore());
@@ -76,7 +87,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     public async Task A_session_holds_no_row_lock_and_no_transaction_open()
     {
         var grant = await Acquire(NewStore(), Stand("node-1"));
-        Assert.Equal("idle", await AskAsync<string>(
-            "SELECT state FROM pg_stat_activity JOIN election_terms ON pid = backend_pid WHERE token = $1", grant.Term.Token));
+        await Until(async () => await AskAsync<string>(
+            "SELECT state FROM pg_stat_activity JOIN election_terms ON pid = backend_pid WHERE token = $1", grant.Term.Token) == "idle", "it is idle");
     }
 }

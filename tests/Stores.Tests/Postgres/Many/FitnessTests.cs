@@ -11,21 +11,31 @@ namespace AspireElection.Stores.Tests.Postgres.Many;
 [Collection(SharedSessionsPostgres.Name)]
 public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
 {
-    [Fact]
-    public async Task Who_waited_waits_out_a_term_that_the_store_has_lost_from_the_moment_its_wait_broke_off()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Who_waited_waits_out_a_term_that_the_store_has_lost_from_the_moment_its_wait_broke_off(bool leadsAnother)
     {
         var lease = TimeSpan.FromSeconds(2);
         var (one, two) = (NewStore(), NewStore());
         var held = await Acquire(one, Stand("node-1"));
         // It was last told of a leader some time ago, who has gone on renewing since.
         var told = new Sighting(new Leader("node-1", held.Term.Candidate.Incarnation, null, held.Term.Token, DateTimeOffset.UnixEpoch), Clock.GetTimestamp());
+        // Then it has a session beside the one that waits, and that one ends first.
+        var other = leadsAnother ? await Acquire(two, StandFor($"{Election}-other", "node-2", lease)) : null;
         var waiting = Acquire(two, Knowing());
-        await UntilRegistered([Election]);
+        await UntilWatched([Election]);
         var broken = Clock.GetTimestamp();
-        await Server.QueryAsync("""
-            DROP TABLE election_terms, election_marker, node_records, election_ledger, election_ledger_fence, election_log, election_waiters;
-            SELECT count(pg_terminate_backend(pid, 5000)) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
-            """);
+        await Server.QueryAsync($"DELETE FROM election_terms WHERE election = '{Election}'");
+        if (other is not null)
+        {
+            await Server.QueryAsync($"SELECT pg_terminate_backend(backend_pid) FROM election_terms WHERE token = {other.Term.Token}");
+            await Until(() => !Doubted.IsEmpty, "it has heard of that");
+        }
+
+        // Who waits goes before whom it waits for, as when the server dies.
+        await Server.QueryAsync("SELECT count(pg_terminate_backend(pid, 5000)) FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'");
+        await TerminateHolderAsync();
         Grant? next = null;
         await Until(async () =>
         {

@@ -85,18 +85,21 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         Print(before, await next);
     }
 
-    [Fact]
-    public async Task A_program_that_holds_the_lock_of_a_seat_by_chance_is_named()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_program_that_holds_the_lock_of_a_seat_by_chance_is_named(bool ofOlderVersions)
     {
+        var key = ofOlderVersions ? SeatKey.OfOlder(Election) : SeatKey.Of(Election, "public");
         var store = NewStore();
         await MakeTablesAsync();
         await using var other = await Source.OpenConnectionAsync();
-        await using var take = new NpgsqlCommand($"SET application_name = 'nightly report'; SELECT pg_advisory_lock({SeatKey.Of(Election, "public")})", other);
+        await using var take = new NpgsqlCommand($"SET application_name = 'nightly report'; SELECT pg_advisory_lock({key})", other);
         await take.ExecuteNonQueryAsync();
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1")));
         Assert.Contains("does not lead", refused.Message, StringComparison.Ordinal);
         await take.DisposeAsync();
-        await using var give = new NpgsqlCommand($"SELECT pg_advisory_unlock({SeatKey.Of(Election, "public")}); RESET application_name", other);
+        await using var give = new NpgsqlCommand($"SELECT pg_advisory_unlock({key}); RESET application_name", other);
         await give.ExecuteNonQueryAsync();
         await Acquire(store, Stand("node-1"));
     }
