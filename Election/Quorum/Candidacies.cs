@@ -16,7 +16,7 @@ internal sealed class WaitingCandidacy(Candidacy candidacy, long arrival)
     public bool IsOver => Granted.Task.IsCompleted;
 
     /// <summary>What it told the protocol when it stood; null before.</summary>
-    public Standing? Standing { get; set; }
+    public Bid? Bid { get; set; }
 }
 
 /// <summary>Those who wait at one peer, of which the best stands for it.</summary>
@@ -70,11 +70,11 @@ internal sealed class Candidacies(TimeProvider clock)
         return waiting;
     }
 
-    public Standing StandingOf(WaitingCandidacy waiting)
+    public Bid BidOf(WaitingCandidacy waiting)
     {
         var candidacy = waiting.Candidacy;
         var now = clock.GetUtcNow();
-        return waiting.Standing ??= new Standing(candidacy.Priority, candidacy.LeaseDuration, Holder.Of(candidacy, now).ToBytes())
+        return waiting.Bid ??= new Bid(candidacy.Priority, candidacy.LeaseDuration, Holder.Of(candidacy, now).ToBytes())
         {
             Name = candidacy.Id.NodeId,
             AtLeast = FencingToken.Next(0, candidacy.HighestToken, (now - DateTimeOffset.UnixEpoch).Ticks / 10),

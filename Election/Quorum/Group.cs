@@ -34,7 +34,7 @@ internal sealed partial class Group : IAsyncDisposable
     private readonly string _path;
     private readonly TimeProvider _clock;
     private readonly Random _random;
-    private readonly IGroupSurroundings _around;
+    private readonly IGroupHost _host;
     private readonly long _origin;
     private readonly Channel<Work> _work = Channel.CreateBounded<Work>(new BoundedChannelOptions(MostWork) { SingleReader = true });
     private readonly Wake _wake;
@@ -48,21 +48,21 @@ internal sealed partial class Group : IAsyncDisposable
     private GroupLog _log = null!;
     private RaftState _raft = null!;
     private ElectionState _state = new();
-    private Standing? _stood;
+    private Bid? _stood;
     private long _lookAt = long.MaxValue;
     private long _appliedTo;
     private long _snapshotAt;
     private long _sizeSinceSnapshot;
 
     public Group(
-        string election, PeerList peers, string path, TimeProvider clock, Random random, IGroupSurroundings around, Action dropped)
+        string election, PeerList peers, string path, TimeProvider clock, Random random, IGroupHost host, Action dropped)
     {
         _election = election;
         _peers = peers;
         _path = path;
         _clock = clock;
         _random = random;
-        _around = around;
+        _host = host;
         _eligible = peers.Initial;
         _origin = clock.GetTimestamp();
         _wake = new Wake(clock, Slice);
@@ -109,7 +109,7 @@ internal sealed partial class Group : IAsyncDisposable
                         ? $"quorum: the log '{_path}' cannot be written: {failure.Message.ReplaceLineEndings(" ")}"
                         : $"quorum: {failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}",
                     failure));
-                _around.Failed(_election, _trouble!.Message);
+                _host.Failed(_election, _trouble!.Message);
                 await _wake.WaitUntilAsync(_clock.After(PauseAfterFailure));
             }
         }
@@ -121,7 +121,7 @@ internal sealed partial class Group : IAsyncDisposable
     {
         _log = GroupLog.Open(_path, _peers.Self, _election, afterFailure: _trouble is not null);
         if (_log.CutOff > 0)
-            _around.CutOff(_election, _path, _log.CutOff);
+            _host.CutOff(_election, _path, _log.CutOff);
         var restored = _log.Restored;
         _raft = new RaftState(
             new RaftSettings { Self = _peers.Self, Peers = _peers.All, InitialEligible = _peers.Initial }, restored, _random, Now);
@@ -181,7 +181,7 @@ internal sealed partial class Group : IAsyncDisposable
         if (ready.MustStore)
             _log.Store(ready);
         foreach (var message in ready.Messages)
-            _around.Send(_election, message);
+            _host.Send(_election, message);
         if (ready.Restores)
         {
             _state = ElectionState.Load(ready.Snapshot!.Data);
@@ -229,10 +229,10 @@ internal sealed partial class Group : IAsyncDisposable
                 Vacated(vacated.Term);
                 break;
             case MajorityMissing missing:
-                _around.Majority(_election, missing.Reachable, missing.Eligible);
+                _host.Majority(_election, missing.Reachable, missing.Eligible);
                 break;
             case MajorityBack:
-                _around.Majority(_election, _eligible.Count, _eligible.Count);
+                _host.Majority(_election, _eligible.Count, _eligible.Count);
                 break;
         }
     }
@@ -242,14 +242,14 @@ internal sealed partial class Group : IAsyncDisposable
     private bool StandForBest()
     {
         var best = _candidacies.Best(_raft.Term, out _lookAt);
-        var standing = best is null ? null : _candidacies.StandingOf(best);
-        if (standing == _stood)
+        var bid = best is null ? null : _candidacies.BidOf(best);
+        if (bid == _stood)
             return false;
-        _stood = standing;
-        if (standing is null)
+        _stood = bid;
+        if (bid is null)
             _raft.Withdraw(Now);
         else
-            _raft.Stand(Now, standing);
+            _raft.Stand(Now, bid);
         return true;
     }
 
@@ -292,17 +292,4 @@ internal sealed partial class Group : IAsyncDisposable
     private long ToTimestamp(TimeSpan now) => now == TimeSpan.MaxValue ? long.MaxValue : _origin + now.ToTicksOf(_clock);
 
     private sealed record Work(Action Run, Action<Exception> Fail);
-}
-
-/// <summary>What a group needs of its peer; no member may block or throw.</summary>
-internal interface IGroupSurroundings
-{
-    void Send(string election, RaftMessage message);
-
-    void CutOff(string election, string path, long bytes);
-
-    void Failed(string election, string trouble);
-
-    /// <summary>How many eligible peers were reached lately, this one included.</summary>
-    void Majority(string election, int reachable, int eligible);
 }

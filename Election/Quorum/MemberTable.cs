@@ -3,36 +3,6 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What a member last said of itself, or that it left.</summary>
-/// <param name="Member">As it said, with its times by its own peer's clock.</param>
-/// <param name="Gone">It left or was removed; a later heartbeat brings it back.</param>
-internal sealed record MemberRow(Member Member, bool Gone)
-{
-    public void Write(BinaryWriter writer)
-    {
-        writer.Write(Member.Id);
-        writer.Write((byte)Member.Role);
-        writer.Write(Member.Priority);
-        writer.WriteOptional(Member.Address);
-        writer.Write(Member.Term);
-        writer.Write(Member.Joined.UtcTicks);
-        writer.Write(Member.LastHeartbeat.UtcTicks);
-        writer.Write(Gone);
-    }
-
-    public static MemberRow Read(BinaryReader reader, string election) => new(
-        new Member(
-            election,
-            reader.ReadCandidate(),
-            (Role)reader.ReadByte(),
-            reader.ReadInt32(),
-            reader.ReadOptional(),
-            reader.ReadInt64(),
-            new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero),
-            new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero)),
-        reader.ReadBoolean());
-}
-
 /// <summary>
 /// The members of one election as one peer knows them. Peers tell each other their tables; of two rows of one member the
 /// one with the later heartbeat counts, and of equals the one that says that it is gone.
@@ -127,8 +97,14 @@ internal sealed class MemberTable(string election, TimeProvider clock)
 
     public byte[] ToBytes() => Bytes.Write(w => w.WriteList(Rows(), row => row.Write(w)));
 
-    public IReadOnlyList<MemberRow>? Parse(ReadOnlyMemory<byte> bytes) =>
-        Bytes.TryRead(bytes, r => r.ReadList(() => MemberRow.Read(r, election)));
+    /// <summary>Merges the table that another peer sent; false where it is none.</summary>
+    public bool TryMerge(byte[] bytes)
+    {
+        if (Bytes.TryRead(bytes, r => r.ReadList(() => MemberRow.Read(r, election))) is not { } rows)
+            return false;
+        Merge(rows);
+        return true;
+    }
 
     private void Put(MemberRow row)
     {

@@ -20,7 +20,7 @@ public sealed class QuorumClient : IAsyncDisposable
     private readonly PeerList _peers;
     private readonly TimeProvider _clock;
     private readonly PeerLines _lines;
-    private readonly Asks _asks;
+    private readonly PeerRequests _requests;
 
     /// <summary>Opens lines to all peers, now and again when they break.</summary>
     /// <param name="peers">As on every peer.</param>
@@ -32,7 +32,7 @@ public sealed class QuorumClient : IAsyncDisposable
     {
         _peers = new PeerList(Claim.Client, peers, initialLeaders);
         _clock = clock;
-        _asks = new Asks(clock, (peer, content) => _lines!.Send(peer, content));
+        _requests = new PeerRequests(clock, (peer, content) => _lines!.Send(peer, content));
         _lines = new PeerLines(
             _peers,
             new ClusterKey(clusterKey),
@@ -52,7 +52,7 @@ public sealed class QuorumClient : IAsyncDisposable
         while (true)
         {
             var seat = new SeatView(0, null, TimeSpan.Zero, false);
-            await MajorityAsync(election, Question.Seat, [], answer =>
+            await MajorityAsync(election, Question.Seat, [], (_, answer) =>
             {
                 if (SeatView.Parse(answer) is not { } other)
                     return false;
@@ -76,13 +76,7 @@ public sealed class QuorumClient : IAsyncDisposable
     public async Task<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
         var members = new MemberTable(election, _clock);
-        await MajorityAsync(election, Question.Members, members.ToBytes(), answer =>
-        {
-            if (members.Parse(answer) is not { } rows)
-                return false;
-            members.Merge(rows);
-            return true;
-        }, cancellationToken);
+        await MajorityAsync(election, Question.Members, members.ToBytes(), (_, answer) => members.TryMerge(answer), cancellationToken);
         return members.List();
     }
 
@@ -104,31 +98,21 @@ public sealed class QuorumClient : IAsyncDisposable
         var body = Bytes.Write(query.Write);
         byte[]? result = null;
         // Whoever leads answers; it has the others confirm that it does.
-        await _asks.AskAllAsync(_peers.All, election, Question.Read, body, Limit, (_, answer) =>
+        await _requests.AskAllAsync(_peers.All, election, Question.Read, body, Limit, (_, answer) =>
             (result = LedgerAnswer.Parse(answer)?.Result) is not null, cancellationToken);
         if (result is not null)
             return result;
         var known = new Dictionary<string, PeerKnowledge>(StringComparer.Ordinal);
-        await MajorityAsync(election, Question.Knowledge, body, (peer, answer) =>
-        {
-            if (PeerKnowledge.Parse(answer) is not { } knowledge)
-                return false;
-            known[peer] = knowledge;
-            return true;
-        }, cancellationToken);
+        await MajorityAsync(election, Question.Knowledge, body, (peer, answer) => PeerKnowledge.Parse(answer) is { } told && known.TryAdd(peer, told), cancellationToken);
         return PeerKnowledge.Certain(known)
             ?? throw new StoreUnavailableException("quorum: nobody leads, and whether the last write is stored by a majority is not known until somebody does");
     }
-
-    private Task MajorityAsync(
-        string election, Question question, byte[] body, Func<byte[], bool> take, CancellationToken cancellationToken) =>
-        MajorityAsync(election, question, body, (_, answer) => take(answer), cancellationToken);
 
     private async Task MajorityAsync(
         string election, Question question, byte[] body, Func<string, byte[], bool> take, CancellationToken cancellationToken)
     {
         var reached = new HashSet<string>(StringComparer.Ordinal);
-        await _asks.AskAllAsync(_peers.All, election, question, body, Limit, (peer, answer) =>
+        await _requests.AskAllAsync(_peers.All, election, question, body, Limit, (peer, answer) =>
         {
             if (take(peer, answer))
                 reached.Add(peer);
@@ -143,5 +127,5 @@ public sealed class QuorumClient : IAsyncDisposable
         bool HasMajority() => _peers.Initial.Count(reached.Contains) > _peers.Initial.Count / 2;
     }
 
-    private void Hear(Line line, ReadOnlyMemory<byte> content) => _asks.Hear(line.Peer, content);
+    private void Hear(Line line, ReadOnlyMemory<byte> content) => _requests.Hear(line.Peer, content);
 }

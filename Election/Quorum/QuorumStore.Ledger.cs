@@ -109,7 +109,7 @@ public sealed partial class QuorumStore
             if (answer is { Outcome: LedgerOutcome.Elsewhere, Leader: { } leader })
             {
                 var isWrite = question == Question.Write;
-                var said = await _asks.AskAsync(leader, election, question, body, isWrite ? WriteLimit : LeaderLimit, cancellationToken);
+                var said = await _requests.AskAsync(leader, election, question, body, isWrite ? WriteLimit : LeaderLimit, cancellationToken);
                 // Silence does not tell whether it was applied; sent again it might be applied twice.
                 answer = (said is null ? null : LedgerAnswer.Parse(said)) ?? (isWrite ? LedgerAnswer.Unknown : answer);
             }
@@ -140,7 +140,7 @@ public sealed partial class QuorumStore
         {
             var answer = await ReadHereAsync(election, query, cancellationToken);
             if (answer is { Outcome: LedgerOutcome.Elsewhere, Leader: { } leader } &&
-                await _asks.AskAsync(leader, election, Question.Read, Bytes.Write(query.Write), LeaderLimit, cancellationToken) is { } said)
+                await _requests.AskAsync(leader, election, Question.Read, Bytes.Write(query.Write), LeaderLimit, cancellationToken) is { } said)
             {
                 answer = LedgerAnswer.Parse(said) ?? answer;
             }
@@ -176,13 +176,7 @@ public sealed partial class QuorumStore
         {
             [_peers.Self] = await Of(election).KnowledgeAsync(query, cancellationToken),
         };
-        await AskMajorityAsync(election, Question.Knowledge, Bytes.Write(query.Write), (peer, answer) =>
-        {
-            if (PeerKnowledge.Parse(answer) is not { } knowledge)
-                return false;
-            known[peer] = knowledge;
-            return true;
-        }, cancellationToken);
+        await AskMajorityAsync(election, Question.Knowledge, Bytes.Write(query.Write), (peer, answer) => PeerKnowledge.Parse(answer) is { } told && known.TryAdd(peer, told), cancellationToken);
         return PeerKnowledge.Certain(known);
     }
 }

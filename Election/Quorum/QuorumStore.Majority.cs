@@ -1,4 +1,3 @@
-
 namespace AspireElection.Stores.Quorum;
 
 /// <content>What a majority has to answer: who the members are, and who holds the seat.</content>
@@ -42,13 +41,7 @@ public sealed partial class QuorumStore
     private async Task<IReadOnlyList<Member>> ExchangeAsync(string election, CancellationToken cancellationToken)
     {
         var members = MembersOf(election);
-        await AskMajorityAsync(election, Question.Members, members.ToBytes(), (_, answer) =>
-        {
-            if (members.Parse(answer) is not { } rows)
-                return false;
-            members.Merge(rows);
-            return true;
-        }, cancellationToken);
+        await AskMajorityAsync(election, Question.Members, members.ToBytes(), (_, answer) => members.TryMerge(answer), cancellationToken);
         return members.List();
     }
 
@@ -67,7 +60,7 @@ public sealed partial class QuorumStore
         var reached = new HashSet<string>(StringComparer.Ordinal) { _peers.Self };
         if (!HasMajority())
         {
-            await _asks.AskAllAsync(_peers.Others.Keys, election, question, body, MajorityLimit, (peer, answer) =>
+            await _requests.AskAllAsync(_peers.Others.Keys, election, question, body, MajorityLimit, (peer, answer) =>
             {
                 if (take(peer, answer))
                     reached.Add(peer);
@@ -78,12 +71,12 @@ public sealed partial class QuorumStore
         {
             // Alone eligible: the others are told, and nobody waits for them.
             foreach (var peer in _peers.Others.Keys)
-                _ = _asks.AskAsync(peer, election, question, body, MajorityLimit, cancellationToken).ContinueWith(
+                _ = _requests.AskAsync(peer, election, question, body, MajorityLimit, cancellationToken).ContinueWith(
                     static t => _ = t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         }
 
         var voters = eligible.Count(reached.Contains);
-        _news.Majority(election, voters, eligible.Count);
+        _reporter.Majority(election, voters, eligible.Count);
         if (!HasMajority())
             throw NoMajority(eligible, reached);
 

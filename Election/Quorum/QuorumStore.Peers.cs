@@ -18,11 +18,11 @@ public sealed partial class QuorumStore
 
     private void Hear(Line line, ReadOnlyMemory<byte> content)
     {
-        var heard = Bytes.TryRead(content, r => (object?)((Speech)r.ReadByte() switch
+        var heard = Bytes.TryRead(content, r => (object?)((MessageKind)r.ReadByte() switch
         {
-            Speech.Protocol when line.Peer != Claim.Client => new Said(r.ReadString(), r.ReadMessage(line.Peer, _peers.Self)),
-            Speech.Ask => new Asked(r.ReadString(), r.ReadInt64(), (Question)r.ReadByte(), r.ReadBlock()),
-            Speech.Answer => new Answered(r.ReadInt64(), r.ReadBoolean() ? r.ReadBlock() : null),
+            MessageKind.Protocol when line.Peer != Claim.Client => new Said(r.ReadString(), r.ReadMessage(line.Peer, _peers.Self)),
+            MessageKind.Ask => new Asked(r.ReadString(), r.ReadInt64(), (Question)r.ReadByte(), r.ReadBlock()),
+            MessageKind.Answer => new Answered(r.ReadInt64(), r.ReadBoolean() ? r.ReadBlock() : null),
             _ => null,
         }));
         switch (heard)
@@ -34,14 +34,14 @@ public sealed partial class QuorumStore
                 _ = AnswerAsync(line, asked);
                 break;
             case Answered answered:
-                _asks.Hear(line.Peer, answered.Number, answered.Body);
+                _requests.Hear(line.Peer, answered.Number, answered.Body);
                 break;
         }
     }
 
-    private static byte[] ProtocolSpeech(string election, RaftMessage message) => Bytes.Write(w =>
+    private static byte[] ProtocolMessage(string election, RaftMessage message) => Bytes.Write(w =>
     {
-        w.Write((byte)Speech.Protocol);
+        w.Write((byte)MessageKind.Protocol);
         w.Write(election);
         w.Write(message);
     });
@@ -85,7 +85,7 @@ public sealed partial class QuorumStore
 
         line.Send(Bytes.Write(w =>
         {
-            w.Write((byte)Speech.Answer);
+            w.Write((byte)MessageKind.Answer);
             w.Write(asked.Number);
             w.Write(answer is not null);
             if (answer is not null)
@@ -103,8 +103,8 @@ public sealed partial class QuorumStore
         {
             case Question.Members:
                 var members = MembersOf(asked.Election);
-                if (!byClient && members.Parse(asked.Body) is { } rows)
-                    members.Merge(rows);
+                if (!byClient)
+                    members.TryMerge(asked.Body);
                 return members.ToBytes();
             case Question.Seat:
                 return (await group.SeatAsync(cancellationToken)).ToBytes();

@@ -22,7 +22,7 @@ namespace AspireElection.Stores.Quorum;
 /// sent for renewals only, so that a leader that forgets to renew is followed by another.
 /// </para>
 /// </remarks>
-public sealed partial class QuorumStore : IElectionStore, IGroupSurroundings
+public sealed partial class QuorumStore : IElectionStore, IGroupHost
 {
     private const int MostElections = 1000;
 
@@ -30,9 +30,9 @@ public sealed partial class QuorumStore : IElectionStore, IGroupSurroundings
     private readonly PeerList _peers;
     private readonly PeerFolder _folder;
     private readonly TimeProvider _clock;
-    private readonly QuorumNews _news;
+    private readonly QuorumReporter _reporter;
     private readonly PeerLines _lines;
-    private readonly Asks _asks;
+    private readonly PeerRequests _requests;
     private readonly Action<string>? _dropped;
     private readonly ConcurrentDictionary<string, Lazy<Group>> _groups = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, MemberTable> _members = new(StringComparer.Ordinal);
@@ -60,12 +60,12 @@ public sealed partial class QuorumStore : IElectionStore, IGroupSurroundings
         _dropped = dropped;
         _peers = new PeerList(options.NodeId, options.Peers, options.InitialLeaders);
         _folder = new PeerFolder(options.DataDirectory, options.NodeId);
-        _news = new QuorumNews(logger ?? NullLogger.Instance, clock, majority);
+        _reporter = new QuorumReporter(logger ?? NullLogger.Instance, clock, majority);
         if (_folder.IsTemporary)
-            _news.Temporary(_folder.Root);
-        _asks = new Asks(clock, (peer, content) => _lines!.Send(peer, content));
+            _reporter.Temporary(_folder.Root);
+        _requests = new PeerRequests(clock, (peer, content) => _lines!.Send(peer, content));
         _lines = new PeerLines(
-            _peers, new ClusterKey(options.ClusterKey), clock, NewRandom(), () => IsCut(), Hear, _news.Refused, _news.LineFailed);
+            _peers, new ClusterKey(options.ClusterKey), clock, NewRandom(), () => IsCut(), Hear, _reporter.Refused, _reporter.LineFailed);
     }
 
     /// <inheritdoc/>
@@ -82,7 +82,7 @@ public sealed partial class QuorumStore : IElectionStore, IGroupSurroundings
     public Func<bool> IsCut { get; set; } = static () => false;
 
     /// <summary>How many lines of strangers, or of peers of another cluster, were refused so far.</summary>
-    internal long RefusedLines => _news.Refusals;
+    internal long RefusedLines => _reporter.Refusals;
 
     /// <summary>
     /// Serves a line that another peer opened: map <c>/quorum</c> to it. Who is at the other end has to prove that it has
@@ -157,13 +157,13 @@ public sealed partial class QuorumStore : IElectionStore, IGroupSurroundings
     /// <summary>How many stand in line at this peer.</summary>
     internal Task<int> WaitingAsync(string election) => Of(election).WaitingAsync(CancellationToken.None);
 
-    void IGroupSurroundings.Send(string election, RaftMessage message) => _lines.Send(message.To, ProtocolSpeech(election, message));
+    void IGroupHost.Send(string election, RaftMessage message) => _lines.Send(message.To, ProtocolMessage(election, message));
 
-    void IGroupSurroundings.CutOff(string election, string path, long bytes) => _news.CutOff(election, path, bytes);
+    void IGroupHost.CutOff(string election, string path, long bytes) => _reporter.CutOff(election, path, bytes);
 
-    void IGroupSurroundings.Failed(string election, string trouble) => _news.Failed(election, trouble);
+    void IGroupHost.Failed(string election, string trouble) => _reporter.Failed(election, trouble);
 
-    void IGroupSurroundings.Majority(string election, int reachable, int eligible) => _news.Majority(election, reachable, eligible);
+    void IGroupHost.Majority(string election, int reachable, int eligible) => _reporter.Majority(election, reachable, eligible);
 
     private Group Of(string election)
     {

@@ -6,7 +6,7 @@ internal enum EntryKind
     /// <summary>A command for the state machine of the driver.</summary>
     Command = 0,
 
-    /// <summary>The first entry of a term; its data are <see cref="Standing.Holder"/> of the leader.</summary>
+    /// <summary>The first entry of a term; its data are <see cref="Bid.Holder"/> of the leader.</summary>
     Leader = 1,
 
     /// <summary>

@@ -7,10 +7,10 @@ namespace AspireElection.Stores.Quorum.Protocol;
 internal abstract record RaftMessage(string From, string To, long Term)
 {
     /// <summary>The priority with which a candidacy waits at the sender; null when none does or the sender is not eligible.</summary>
-    public int? Standing { get; init; }
+    public int? BidPriority { get; init; }
 
     /// <summary>Of the node that stands there; empty when none does.</summary>
-    public string StandingName { get; init; } = string.Empty;
+    public string BidName { get; init; } = string.Empty;
 }
 
 /// <summary>Would you vote for me? (thesis, section 9.6)</summary>
@@ -42,7 +42,7 @@ internal sealed record VoteAnswer(string From, string To, long Term, bool Grante
     : RaftMessage(From, To, Term);
 
 /// <summary>Who waits for the seat, as far as the leader knows.</summary>
-internal sealed record Stander(string Id, int Priority)
+internal sealed record WaitingPeer(string Id, int Priority)
 {
     /// <summary>Of the node that waits there.</summary>
     public string Name { get; init; } = string.Empty;
@@ -73,7 +73,7 @@ internal sealed record Append(
     long Commit,
     long Round,
     TimeSpan Lease,
-    IReadOnlyList<Stander> Line)
+    IReadOnlyList<WaitingPeer> Line)
     : RaftMessage(From, To, Term);
 
 /// <summary>Answer to <see cref="Append"/> and to <see cref="InstallSnapshot"/>.</summary>

@@ -16,7 +16,7 @@ internal sealed partial class RaftState
         _campaignAt = vacantAt + (_settings.Slot * (Rank() + 0.25 + (_random.NextDouble() / 2)));
     }
 
-    private int Rank() => _standing is { } standing ? _waiting.RankOf(standing, Eligible) : RankForOthers();
+    private int Rank() => _bid is { } bid ? _waiting.RankOf(bid, Eligible) : RankForOthers();
 
     private void StandAgain(TimeSpan now)
     {
@@ -26,7 +26,7 @@ internal sealed partial class RaftState
             return;
         }
 
-        if (_standing is null && _campaign is not null)
+        if (_bid is null && _campaign is not null)
         {
             BecomeFollower(now, Term, null);
             return;
@@ -137,7 +137,7 @@ internal sealed partial class RaftState
         }
     }
 
-    private long NextTerm => Math.Max(Term + 1, _standing?.AtLeast ?? 0);
+    private long NextTerm => Math.Max(Term + 1, _bid?.AtLeast ?? 0);
 
     private IEnumerable<string> Others(IEnumerable<string> peers) => peers.Where(p => p != _settings.Self);
 }

@@ -26,7 +26,7 @@ internal sealed partial class RaftState
 
     private void BecomeLeader(TimeSpan now)
     {
-        var seat = new Seat(Term, _standing ?? ForOthers, _log.LastIndex + 1, now);
+        var seat = new Seat(Term, _bid ?? ForOthers, _log.LastIndex + 1, now);
         foreach (var peer in Others(_settings.Peers))
             seat.Followers.Add(peer, new Progress(seat.FirstIndex, now));
         Role = RaftRole.Leader;
@@ -34,14 +34,14 @@ internal sealed partial class RaftState
         _campaign = null;
         _repeatAt = TimeSpan.MaxValue;
         _seat = seat;
-        if (_standing is null)
+        if (_bid is null)
         {
             GiveBack(now, seat, ForOthers.Lease);
             return;
         }
 
-        AddOwn(EntryKind.Leader, seat.Standing.Holder);
-        Beat(now, Term, seat.Standing.Lease);
+        AddOwn(EntryKind.Leader, seat.Bid.Holder);
+        Beat(now, Term, seat.Bid.Lease);
         Committed(now, seat);
     }
 
@@ -66,7 +66,7 @@ internal sealed partial class RaftState
             return;
         // Until it is elected nobody renews for it, and its first rounds may have been lost.
         if (seat is { Announced: false, Releasing: false })
-            Beat(now, Term, seat.Standing.Lease);
+            Beat(now, Term, seat.Bid.Lease);
         if (_seat == seat)
             ResendAll(now, seat);
     }
@@ -79,9 +79,9 @@ internal sealed partial class RaftState
     {
         _out.Events.Add(new Lost(seat.Term, because));
         if (seat is { Announced: true, Releasing: false })
-            (_lostTerm, _lostLease) = (seat.Term, seat.Standing.Lease);
+            (_lostTerm, _lostLease) = (seat.Term, seat.Bid.Lease);
         else if (Leader is null)
-            TellReleased(now, seat.Term, seat.Standing.Lease);
+            TellReleased(now, seat.Term, seat.Bid.Lease);
         else
             _promise.Release(seat.Term);
     }
@@ -112,17 +112,17 @@ internal sealed partial class RaftState
         if (seat.Announced || seat.Releasing || Commit < seat.FirstIndex || seat.ConfirmedAt is not { } anchor)
             return;
         // Catching up with the log may have used up the first lease.
-        if (now - anchor > seat.Standing.Lease / 2 && !seat.Refreshed)
+        if (now - anchor > seat.Bid.Lease / 2 && !seat.Refreshed)
         {
             seat.Refreshed = true;
             seat.ConfirmedAt = null;
-            Beat(now, Term, seat.Standing.Lease);
+            Beat(now, Term, seat.Bid.Lease);
             return;
         }
 
         seat.Announced = true;
-        if (_standing == seat.Standing)
-            _standing = null;
-        _out.Events.Add(new Elected(Term, anchor, seat.Standing.Holder));
+        if (_bid == seat.Bid)
+            _bid = null;
+        _out.Events.Add(new Elected(Term, anchor, seat.Bid.Holder));
     }
 }

@@ -10,12 +10,12 @@ internal sealed partial class RaftState
     private bool _standsForOthers;
 
     /// <summary>How long such a term lasts at most.</summary>
-    private Standing ForOthers => new(int.MinValue, _settings.CampaignTimeout * 4, []);
+    private Bid ForOthers => new(int.MinValue, _settings.CampaignTimeout * 4, []);
 
     /// <summary>A peer that waits for the seat asked for a vote that the log forbids to give.</summary>
     private void StandForOthers(TimeSpan now)
     {
-        if (_standing is not null || _standsForOthers || !IsEligible)
+        if (_bid is not null || _standsForOthers || !IsEligible)
             return;
         _standsForOthers = true;
         PlanCampaign(now);

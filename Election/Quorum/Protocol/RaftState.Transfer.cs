@@ -59,7 +59,7 @@ internal sealed partial class RaftState
         _promise.Release(Term);
         BecomeFollower(now, Term, null, LostBecause.Released);
         _out.Events.Add(new SeatVacated(Term));
-        RepeatReleased(now, seat.Standing.Lease);
+        RepeatReleased(now, seat.Bid.Lease);
         // Another candidacy of this very peer is the best: a term of its own all the same.
         if (successor == _settings.Self)
             StartVote(now);
@@ -81,7 +81,7 @@ internal sealed partial class RaftState
     private void StandAtOnce(TimeSpan now, TimeoutNow told)
     {
         HearRelease(now, told.Term);
-        if (told.Term == Term && _standing is not null && IsEligible)
+        if (told.Term == Term && _bid is not null && IsEligible)
             StartVote(now);
     }
 }

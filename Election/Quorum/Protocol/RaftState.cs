@@ -22,7 +22,7 @@ internal sealed partial class RaftState
     private readonly Reachability _reach;
 
     private string? _vote;
-    private Standing? _standing;
+    private Bid? _bid;
     private TimeSpan _campaignAt;
 
     /// <param name="settings">See <see cref="RaftSettings"/>.</param>
@@ -75,7 +75,7 @@ internal sealed partial class RaftState
     public bool Leads => _seat is { Announced: true, Releasing: false };
 
     /// <summary>Who waits for the seat as far as known, the best first; this peer included.</summary>
-    public IReadOnlyList<Stander> Line => _waiting.InOrder(_standing, Eligible);
+    public IReadOnlyList<WaitingPeer> Line => _waiting.InOrder(_bid, Eligible);
 
     /// <summary>When <see cref="Tick"/> is due; <see cref="TimeSpan.MaxValue"/> for never.</summary>
     public TimeSpan WakeAt
@@ -88,14 +88,14 @@ internal sealed partial class RaftState
         }
     }
 
-    private bool MayStand => (_standing is not null || _standsForOthers) && IsEligible;
+    private bool MayStand => (_bid is not null || _standsForOthers) && IsEligible;
 
     /// <summary>Takes a message that the transport has authenticated.</summary>
     public void Step(TimeSpan now, RaftMessage message)
     {
         if (message.To != _settings.Self || message.From == _settings.Self || !_settings.Peers.Contains(message.From))
             return;
-        _waiting.Heard(message.From, message.Standing, message.StandingName);
+        _waiting.Heard(message.From, message.BidPriority, message.BidName);
         switch (message)
         {
             case PreVoteRequest request:
@@ -146,23 +146,23 @@ internal sealed partial class RaftState
     /// A candidacy waits here from now on, or the best of several that wait has changed. It ends with
     /// <see cref="Withdraw"/> or <see cref="Elected"/>; after the latter the driver calls this again where others wait.
     /// </summary>
-    public void Stand(TimeSpan now, Standing standing)
+    public void Stand(TimeSpan now, Bid bid)
     {
-        var stood = _standing;
-        _standing = standing;
+        var stood = _bid;
+        _bid = bid;
         _standsForOthers = false;
         if (stood is null && _seat is null)
             PlanCampaign(now);
-        if (stood?.Priority != standing.Priority || stood.Name != standing.Name)
+        if (stood?.Priority != bid.Priority || stood.Name != bid.Name)
             TellLeader();
     }
 
     /// <summary>No candidacy waits here any more. A term that was won but not told yet is given back.</summary>
     public void Withdraw(TimeSpan now)
     {
-        if (_standing is null)
+        if (_bid is null)
             return;
-        _standing = null;
+        _bid = null;
         if (_seat is { Announced: false })
             Transfer(now, Term);
         else if (_seat is null)
@@ -178,8 +178,8 @@ internal sealed partial class RaftState
 
     private void Send(RaftMessage message)
     {
-        var standing = IsEligible ? _standing : null;
-        _out.Messages.Add(message with { Standing = standing?.Priority, StandingName = standing?.Name ?? string.Empty });
+        var bid = IsEligible ? _bid : null;
+        _out.Messages.Add(message with { BidPriority = bid?.Priority, BidName = bid?.Name ?? string.Empty });
     }
 
     private void TellLeader()

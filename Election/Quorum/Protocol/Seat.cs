@@ -1,12 +1,12 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>What a peer keeps while it is the leader of a term.</summary>
-internal sealed class Seat(long term, Standing standing, long firstIndex, TimeSpan now)
+internal sealed class Seat(long term, Bid bid, long firstIndex, TimeSpan now)
 {
     public long Term => term;
 
     /// <summary>The candidacy that won.</summary>
-    public Standing Standing => standing;
+    public Bid Bid => bid;
 
     /// <summary>Index of the term's first entry.</summary>
     public long FirstIndex => firstIndex;
@@ -25,7 +25,7 @@ internal sealed class Seat(long term, Standing standing, long firstIndex, TimeSp
     public TimeSpan? ConfirmedAt { get; set; }
 
     /// <summary>When the leader steps down by itself, unless another round is confirmed.</summary>
-    public TimeSpan LeaseEnd { get; private set; } = now + standing.Lease;
+    public TimeSpan LeaseEnd { get; private set; } = now + bid.Lease;
 
     /// <summary>Until when the driver may trust at most.</summary>
     public TimeSpan TrustEnd { get; private set; } = TimeSpan.MinValue;
@@ -66,5 +66,5 @@ internal sealed class Seat(long term, Standing standing, long firstIndex, TimeSp
 
     /// <summary>Whether a follower answered within the last lease: others are only tried with heartbeats.</summary>
     public bool IsInReach(string peer, TimeSpan at) =>
-        Followers.TryGetValue(peer, out var follower) && follower.HeardAt + standing.Lease > at;
+        Followers.TryGetValue(peer, out var follower) && follower.HeardAt + bid.Lease > at;
 }

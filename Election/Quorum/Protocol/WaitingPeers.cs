@@ -3,13 +3,13 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// <summary>For which peers a candidacy waits, as far as this peer was told.</summary>
 internal sealed class WaitingPeers(string self)
 {
-    private readonly Dictionary<string, Stander?> _known = [];
+    private readonly Dictionary<string, WaitingPeer?> _known = [];
 
-    public void Heard(string peer, int? standing, string name) =>
-        _known[peer] = standing is { } priority ? new Stander(peer, priority) { Name = name } : null;
+    public void Heard(string peer, int? priority, string name) =>
+        _known[peer] = priority is null ? null : new WaitingPeer(peer, priority.Value) { Name = name };
 
     /// <summary>The leader's list says of everybody but the leader and oneself whether they wait.</summary>
-    public void Told(IReadOnlyList<Stander> line, IEnumerable<string> peers, string leader)
+    public void Told(IReadOnlyList<WaitingPeer> line, IEnumerable<string> peers, string leader)
     {
         foreach (var peer in peers)
         {
@@ -17,21 +17,21 @@ internal sealed class WaitingPeers(string self)
                 _known[peer] = null;
         }
 
-        foreach (var stander in line)
+        foreach (var waiting in line)
         {
-            if (stander.Id != self && stander.Id != leader)
-                _known[stander.Id] = stander;
+            if (waiting.Id != self && waiting.Id != leader)
+                _known[waiting.Id] = waiting;
         }
     }
 
     /// <summary>How many go before this peer. Of whom nothing is known yet is taken to wait with the usual priority.</summary>
-    public int RankOf(Standing own, IReadOnlyCollection<string> eligible)
+    public int RankOf(Bid own, IReadOnlyCollection<string> eligible)
     {
-        var me = new Stander(self, own.Priority) { Name = own.Name };
+        var me = new WaitingPeer(self, own.Priority) { Name = own.Name };
         var rank = 0;
         foreach (var peer in eligible)
         {
-            var other = _known.TryGetValue(peer, out var known) ? known : new Stander(peer, 0) { Name = peer };
+            var other = _known.TryGetValue(peer, out var known) ? known : new WaitingPeer(peer, 0) { Name = peer };
             if (peer != self && other is not null && IsBetter(other, me))
                 rank++;
         }
@@ -39,13 +39,13 @@ internal sealed class WaitingPeers(string self)
         return rank;
     }
 
-    public IReadOnlyList<Stander> InOrder(Standing? own, IReadOnlyCollection<string> eligible)
+    public IReadOnlyList<WaitingPeer> InOrder(Bid? own, IReadOnlyCollection<string> eligible)
     {
-        var line = new List<Stander>();
+        var line = new List<WaitingPeer>();
         foreach (var peer in eligible)
         {
             if (peer == self && own is not null)
-                line.Add(new Stander(self, own.Priority) { Name = own.Name });
+                line.Add(new WaitingPeer(self, own.Priority) { Name = own.Name });
             else if (peer != self && _known.GetValueOrDefault(peer) is { } other)
                 line.Add(other);
         }
@@ -54,7 +54,7 @@ internal sealed class WaitingPeers(string self)
         return line;
     }
 
-    private static bool IsBetter(Stander one, Stander other)
+    private static bool IsBetter(WaitingPeer one, WaitingPeer other)
     {
         if (one.Priority != other.Priority)
             return one.Priority > other.Priority;

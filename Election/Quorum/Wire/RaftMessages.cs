@@ -26,9 +26,9 @@ internal static class RaftMessages
     {
         writer.Write((byte)KindOf(message));
         writer.Write(message.Term);
-        writer.Write(message.Standing is not null);
-        writer.Write(message.Standing ?? 0);
-        writer.Write(message.StandingName);
+        writer.Write(message.BidPriority is not null);
+        writer.Write(message.BidPriority ?? 0);
+        writer.Write(message.BidName);
         switch (message)
         {
             case PreVoteRequest m:
@@ -86,7 +86,7 @@ internal static class RaftMessages
             Kind.Waits => new Waits(from, to, term),
             _ => null,
         };
-        return message is null ? null : message with { Standing = stands ? priority : null, StandingName = name };
+        return message is null ? null : message with { BidPriority = stands ? priority : null, BidName = name };
     }
 
     private static Kind KindOf(RaftMessage message) => message switch
@@ -130,5 +130,5 @@ internal static class RaftMessages
         reader.ReadInt64(),
         reader.ReadInt64(),
         reader.ReadDuration(),
-        reader.ReadList(() => new Stander(reader.ReadString(), reader.ReadInt32()) { Name = reader.ReadString() }));
+        reader.ReadList(() => new WaitingPeer(reader.ReadString(), reader.ReadInt32()) { Name = reader.ReadString() }));
 }

@@ -16,7 +16,7 @@ public sealed class ForgottenTests
     {
         Assert.False(Answer<PreVoteAnswer>(Start, new PreVoteRequest("c", "b", 7, 1, 0, 0)).Granted);
         Assert.False(Answer<VoteAnswer>(Start, new VoteRequest("c", "b", 7, 0, 0, -1)).Granted);
-        _peer.Stand(Start, new Standing(0, Lease, []));
+        _peer.Stand(Start, new Bid(0, Lease, []));
         Assert.Equal(TimeSpan.MaxValue, _peer.WakeAt);
         _peer.Step(Start, new TimeoutNow("c", "b", 7));
         Assert.Equal(RaftRole.Follower, _peer.Role);

@@ -1,5 +1,4 @@
 using AspireElection.Stores.Quorum.Transport;
-using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum;
 
@@ -98,22 +97,13 @@ public sealed class LineTests
     public async Task A_peer_of_another_key_or_list_is_refused_and_counted_and_the_others_elect_without_it()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
-        var stranger = peers.Strange(key: "not the key of this cluster");
-        var other = peers.Strange(initial: ["p1"]);
-        await using (stranger)
-        await using (other)
-        {
-            var end = BootClock.Instance.After(TimeSpan.FromSeconds(20));
-            while (peers.Stores.Skip(1).Any(s => s.RefusedLines < 2))
-            {
-                Assert.True(BootClock.Instance.GetTimestamp() < end, "nobody was refused");
-                await Task.Delay(10);
-            }
+        await using var stranger = peers.Strange(key: "not the key of this cluster");
+        await using var other = peers.Strange(initial: ["p1"]);
+        await Wait.UntilAsync(() => peers.Stores.Skip(1).All(s => s.RefusedLines >= 2), "both are refused");
 
-            var candidacy = new Candidacy("e", new CandidateId("p1", "x"), TimeSpan.FromSeconds(10));
-            await Assert.ThrowsAsync<TimeoutException>(() => stranger.AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(1)));
-            await peers.Stores[0].AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
-        }
+        var candidacy = new Candidacy("e", new CandidateId("p1", "x"), TimeSpan.FromSeconds(10));
+        await Assert.ThrowsAsync<TimeoutException>(() => stranger.AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(1)));
+        await peers.Stores[0].AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
     }
 
     private static LineRefusal Judge(PeerList from, string to, PeerList by)

@@ -40,6 +40,16 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     public QuorumClient Client() => new(_list, [], Key, BootClock.Instance);
 
+    public static void MapQuorum(WebApplication server, QuorumStore store)
+    {
+        server.UseWebSockets();
+        server.Map("/quorum", async (HttpContext context) =>
+        {
+            using var socket = await context.WebSockets.AcceptWebSocketAsync();
+            await store.ServeAsync(socket, context.RequestAborted);
+        });
+    }
+
     /// <summary>Somebody who says to be the first peer, from a folder of its own.</summary>
     public QuorumStore Strange(string key = Key, params string[] initial) => new(
         new QuorumOptions
@@ -105,12 +115,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
         builder.WebHost.UseUrls(address.GetLeftPart(UriPartial.Authority));
         builder.Logging.ClearProviders();
         var server = builder.Build();
-        server.UseWebSockets();
-        server.Map("/quorum", async (HttpContext context) =>
-        {
-            using var socket = await context.WebSockets.AcceptWebSocketAsync();
-            await store.ServeAsync(socket, context.RequestAborted);
-        });
+        MapQuorum(server, store);
         _servers.Add(server);
         await server.StartAsync();
     }

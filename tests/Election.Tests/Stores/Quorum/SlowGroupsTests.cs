@@ -6,7 +6,7 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>Groups whose messages take longer than the time after which a read asks for its confirmation again.</summary>
-public sealed class SlowGroupsTests : IGroupSurroundings, IAsyncDisposable
+public sealed class SlowGroupsTests : IGroupHost, IAsyncDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Way = TimeSpan.FromMilliseconds(120);
@@ -39,17 +39,17 @@ public sealed class SlowGroupsTests : IGroupSurroundings, IAsyncDisposable
         Assert.Equal(LedgerOutcome.Done, answer.Outcome);
     }
 
-    void IGroupSurroundings.Send(string election, RaftMessage message) => _ = DeliverAsync(message);
+    void IGroupHost.Send(string election, RaftMessage message) => _ = DeliverAsync(message);
 
-    void IGroupSurroundings.CutOff(string election, string path, long bytes)
+    void IGroupHost.CutOff(string election, string path, long bytes)
     {
     }
 
-    void IGroupSurroundings.Failed(string election, string trouble)
+    void IGroupHost.Failed(string election, string trouble)
     {
     }
 
-    void IGroupSurroundings.Majority(string election, int reachable, int eligible)
+    void IGroupHost.Majority(string election, int reachable, int eligible)
     {
     }
 

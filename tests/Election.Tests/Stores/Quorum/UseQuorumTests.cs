@@ -2,7 +2,6 @@ using AspireElection.Hosting;
 using AspireElection.Workers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -59,12 +58,7 @@ public sealed class UseQuorumTests
         }).UseQuorum(Options(id, peers, folder));
         var app = builder.Build();
         var peer = app.Services.GetRequiredService<QuorumStore>();
-        app.UseWebSockets();
-        app.Map("/quorum", async (HttpContext context) =>
-        {
-            using var socket = await context.WebSockets.AcceptWebSocketAsync();
-            await peer.ServeAsync(socket, context.RequestAborted);
-        });
+        PeersInProcess.MapQuorum(app, peer);
         // The web server would wait for the lines of the others.
         app.Lifetime.ApplicationStopping.Register(() => _ = peer.CloseLinesAsync());
         return app;

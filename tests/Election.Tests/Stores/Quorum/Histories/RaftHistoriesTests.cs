@@ -61,27 +61,30 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     {
         var first = FromEnvironment("FIRST_SEED", 1);
         var watch = Stopwatch.StartNew();
-        long messages = 0, reigns = 0, commits = 0, reads = 0, failed = long.MaxValue, latest = 0;
-        Parallel.For(0, (long)count, new ParallelOptions { MaxDegreeOfParallelism = 2 }, (i, loop) =>
+        long messages = 0, reigns = 0, commits = 0, reads = 0, latest = 0;
+        var gate = new Lock();
+        var run = Parallel.For(0, (long)count, new ParallelOptions { MaxDegreeOfParallelism = 2 }, (i, loop) =>
         {
             var history = new RaftHistory(new RaftPlan(first + (ulong)i));
             if (Failure(history) is not null)
             {
                 loop.Break();
-                Lower(ref failed, i);
                 return;
             }
 
-            Interlocked.Add(ref messages, history.Network.Messages);
-            Interlocked.Add(ref reigns, history.Check.Reigns);
-            Interlocked.Add(ref commits, history.Check.Commits);
-            Interlocked.Add(ref reads, history.Check.Reads);
-            Raise(ref latest, history.Check.SettledAt - RaftPlan.FaultsEnd);
+            lock (gate)
+            {
+                messages += history.Network.Messages;
+                reigns += history.Check.Reigns;
+                commits += history.Check.Commits;
+                reads += history.Check.Reads;
+                latest = Math.Max(latest, history.Check.SettledAt - RaftPlan.FaultsEnd);
+            }
         });
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
             $"{count} histories in {watch.Elapsed.TotalSeconds:0.0} s: {reigns} terms, {commits} commits, {reads} reads, {messages} messages; the last leader was seated at most {latest / 1e4:0} ms after the last fault"));
-        if (failed != long.MaxValue)
+        if (run.LowestBreakIteration is { } failed)
             Assert.Fail(Tell(first + (ulong)failed));
     }
 
@@ -116,20 +119,6 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         {
             return exception;
         }
-    }
-
-    private static void Lower(ref long value, long to)
-    {
-        long seen;
-        while ((seen = Interlocked.Read(ref value)) > to)
-            Interlocked.CompareExchange(ref value, to, seen);
-    }
-
-    private static void Raise(ref long value, long to)
-    {
-        long seen;
-        while ((seen = Interlocked.Read(ref value)) < to)
-            Interlocked.CompareExchange(ref value, to, seen);
     }
 
     private static ulong FromEnvironment(string name, ulong usual) =>

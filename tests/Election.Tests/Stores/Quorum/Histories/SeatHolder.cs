@@ -179,7 +179,7 @@ internal sealed class SeatHolder(RaftHistory history, RaftNode node, Dice dice)
     private void Stand(TimeSpan now)
     {
         _standing = true;
-        node.Raft.Stand(now, new Standing(_priority, Lease, Encoding.UTF8.GetBytes(_holder))
+        node.Raft.Stand(now, new Bid(_priority, Lease, Encoding.UTF8.GetBytes(_holder))
         {
             Name = node.Plan.Id,
             AtLeast = Math.Max(

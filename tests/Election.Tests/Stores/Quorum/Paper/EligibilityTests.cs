@@ -104,9 +104,7 @@ public sealed class EligibilityTests
     public void The_vote_of_a_peer_that_is_not_eligible_is_not_counted()
     {
         var group = new RaftGroup("abcd", "abc");
-        group.Stand("a");
-        group.Wake("a");
-        group.Deliver(m => m is PreVoteRequest or PreVoteAnswer);
+        group.WinPreVote("a");
         group.Step(new VoteAnswer("d", "a", 1, true));
         Assert.Equal(RaftRole.Candidate, group["a"].Role);
     }

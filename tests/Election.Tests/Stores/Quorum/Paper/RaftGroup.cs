@@ -41,7 +41,7 @@ internal sealed class RaftGroup
 
     public static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    public static Standing Standing(string id, int priority = 0, TimeSpan? lease = null) => new(priority, lease ?? Lease, Bytes(id)) { Name = id };
+    public static Bid Bid(string id, int priority = 0, TimeSpan? lease = null) => new(priority, lease ?? Lease, Bytes(id)) { Name = id };
 
     public RaftDisk Disk(string id) => _disks[id];
 
@@ -88,7 +88,7 @@ internal sealed class RaftGroup
         Take(id);
     }
 
-    public void Stand(string id, int priority = 0, TimeSpan? lease = null) => Do(id, r => r.Stand(Now, Standing(id, priority, lease)));
+    public void Stand(string id, int priority = 0, TimeSpan? lease = null) => Do(id, r => r.Stand(Now, Bid(id, priority, lease)));
 
     public void Step(RaftMessage message) => Do(message.To, r => r.Step(Now, message));
 
@@ -142,6 +142,21 @@ internal sealed class RaftGroup
         }
 
         Assert.True(holds(), "not within 10 s");
+    }
+
+    public void RunWithin(double milliseconds, Func<bool> holds, string? among = null)
+    {
+        var from = Now;
+        RunUntil(holds, among);
+        Assert.True(Now - from < TimeSpan.FromMilliseconds(milliseconds), $"{Now - from}");
+    }
+
+    /// <summary>Makes a peer a candidate; its requests for votes stay on the wire.</summary>
+    public void WinPreVote(string id)
+    {
+        Stand(id);
+        Wake(id);
+        Deliver(m => m is PreVoteRequest or PreVoteAnswer);
     }
 
     /// <summary>Makes a peer the elected leader, with all of <paramref name="among"/> in reach.</summary>

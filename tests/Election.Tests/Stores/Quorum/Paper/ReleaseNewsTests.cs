@@ -63,9 +63,7 @@ public sealed class ReleaseNewsTests
         _group.Deliver(m => m is not (TimeoutNow or SeatReleased));
         Assert.Equal(RaftRole.Follower, _group["a"].Role);
         _group.Lose();
-        var freeAt = _group.Now;
-        _group.RunUntil(() => _group["b"].Leads);
-        Assert.True(_group.Now - freeAt < TimeSpan.FromMilliseconds(300), $"{_group.Now - freeAt}");
+        _group.RunWithin(300, () => _group["b"].Leads);
         Assert.Equal(TimeSpan.MaxValue, _group["a"].WakeAt);
     }
 
@@ -77,10 +75,8 @@ public sealed class ReleaseNewsTests
         _group.Do("a", r => r.Transfer(_group.Now, r.Term));
         _group.Lose();
         _group.Restart("a");
-        var freeAt = _group.Now;
         _group.Stand("a", lease: LongLease);
-        _group.RunUntil(() => _group["a"].Leads);
-        Assert.True(_group.Now - freeAt < TimeSpan.FromMilliseconds(100), $"{_group.Now - freeAt}");
+        _group.RunWithin(100, () => _group["a"].Leads);
     }
 
     // Its line was down for longer than the first repeats take. Bound as it is, it asks nobody.

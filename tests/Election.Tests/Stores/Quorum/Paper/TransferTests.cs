@@ -69,9 +69,7 @@ public sealed class TransferTests
         group.Do("a", r => r.Transfer(group.Now, term));
         group.Deliver(m => m is not TimeoutNow && m is not VoteRequest { Released: >= 0 });
         group.Lose(m => m is TimeoutNow);
-        var freeAt = group.Now;
-        group.RunUntil(() => group["c"].Leads, "acd");
-        Assert.True(group.Now - freeAt < TimeSpan.FromMilliseconds(400), $"{group.Now - freeAt}");
+        group.RunWithin(400, () => group["c"].Leads, "acd");
     }
 
     // The best does not answer: after the time for a campaign the best of those that are up to date is taken.
@@ -98,7 +96,7 @@ public sealed class TransferTests
     {
         _group.Step(new Append("a", "b", 1, 0, 0, [], 0, 1, RaftGroup.Lease, []));
         _group.Step(new Append("c", "a", 2, 0, 0, [], 0, 1, RaftGroup.Lease, []));
-        _group.Do("b", r => r.Stand(_group.Now, RaftGroup.Standing("b") with { AtLeast = 9 }));
+        _group.Do("b", r => r.Stand(_group.Now, RaftGroup.Bid("b") with { AtLeast = 9 }));
         _group.Step(new TimeoutNow("a", "b", 1));
         Assert.Equal(9, _group["b"].Term);
         _group.Deliver(m => m is VoteRequest or VoteAnswer && m.From != "c" && m.To != "c");
@@ -118,7 +116,7 @@ public sealed class TransferTests
     public void The_next_candidacy_of_the_same_peer_gets_a_new_term()
     {
         var term = _group.Elect("a");
-        _group.Do("a", r => r.Stand(_group.Now, RaftGroup.Standing("second")));
+        _group.Do("a", r => r.Stand(_group.Now, RaftGroup.Bid("second")));
         _group.Do("a", r => r.Transfer(_group.Now, term));
         _group.Deliver();
         Assert.Equal(term + 1, _group.Events<Elected>("a").Last().Term);

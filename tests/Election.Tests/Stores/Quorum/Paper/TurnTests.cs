@@ -73,9 +73,7 @@ public sealed class TurnTests
     public void A_refusal_does_not_cut_short_the_time_for_votes_that_are_under_way()
     {
         var group = new RaftGroup("abcde");
-        group.Stand("a");
-        group.Wake("a");
-        group.Deliver(m => m is PreVoteRequest or PreVoteAnswer);
+        group.WinPreVote("a");
         Assert.Equal((RaftRole.Candidate, 1L), (group["a"].Role, group["a"].Term));
         group.Step(new VoteAnswer("b", "a", 1, Granted: false));
         group.Pass(200);

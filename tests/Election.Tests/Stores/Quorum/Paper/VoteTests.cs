@@ -60,9 +60,7 @@ public sealed class VoteTests
     public void Votes_of_an_earlier_term_and_twice_the_same_vote_win_nothing()
     {
         var group = new RaftGroup("abcde");
-        group.Stand("a");
-        group.Wake("a");
-        group.Deliver(m => m is PreVoteRequest or PreVoteAnswer);
+        group.WinPreVote("a");
         Assert.Equal(RaftRole.Candidate, group["a"].Role);
         group.Step(new VoteAnswer("b", "a", 1, true));
         group.Step(new VoteAnswer("b", "a", 1, true));
@@ -117,9 +115,7 @@ public sealed class VoteTests
         Assert.Equal((RaftRole.Follower, term + 1), (_group["a"].Role, _group["a"].Term));
 
         var other = new RaftGroup();
-        other.Stand("a");
-        other.Wake("a");
-        other.Deliver(m => m is PreVoteRequest or PreVoteAnswer);
+        other.WinPreVote("a");
         other.Step(new Append("b", "a", other["a"].Term, 0, 0, [], 0, 1, RaftGroup.Lease, []));
         Assert.Equal((RaftRole.Follower, "b"), (other["a"].Role, other["a"].Leader));
     }
@@ -127,9 +123,7 @@ public sealed class VoteTests
     [Fact]
     public void Who_is_withdrawn_takes_no_late_votes()
     {
-        _group.Stand("a");
-        _group.Wake("a");
-        _group.Deliver(m => m is PreVoteRequest or PreVoteAnswer);
+        _group.WinPreVote("a");
         _group.Do("a", r => r.Withdraw(_group.Now));
         _group.Deliver();
         Assert.Equal(RaftRole.Follower, _group["a"].Role);

@@ -16,7 +16,7 @@ internal enum Question : byte
 }
 
 /// <summary>What goes over a line, by its first byte.</summary>
-internal enum Speech : byte
+internal enum MessageKind : byte
 {
     Protocol = 1,
     Ask,
@@ -24,7 +24,7 @@ internal enum Speech : byte
 }
 
 /// <summary>Asks peers and waits for their answers, each for a bounded time.</summary>
-internal sealed class Asks(TimeProvider clock, Action<string, byte[]> send)
+internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> send)
 {
     private readonly ConcurrentDictionary<long, (string Peer, TaskCompletionSource<byte[]?> Answer)> _pending = new();
     private long _last;
@@ -40,7 +40,7 @@ internal sealed class Asks(TimeProvider clock, Action<string, byte[]> send)
         {
             send(peer, Bytes.Write(w =>
             {
-                w.Write((byte)Speech.Ask);
+                w.Write((byte)MessageKind.Ask);
                 w.Write(election);
                 w.Write(number);
                 w.Write((byte)question);
@@ -62,8 +62,7 @@ internal sealed class Asks(TimeProvider clock, Action<string, byte[]> send)
     /// Asks all at once and hands over each answer as it comes, until that is enough, or all have answered, or the time is
     /// over.
     /// </summary>
-    /// <returns>Who answered.</returns>
-    public async Task<IReadOnlyList<string>> AskAllAsync(
+    public async Task AskAllAsync(
         IEnumerable<string> peers,
         string election,
         Question question,
@@ -72,7 +71,6 @@ internal sealed class Asks(TimeProvider clock, Action<string, byte[]> send)
         Func<string, byte[], bool> isEnough,
         CancellationToken cancellationToken)
     {
-        var answered = new List<string>();
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var open = peers.Select(async peer => (Peer: peer, Answer: await OneAsync(peer))).ToList();
         while (open.Count > 0)
@@ -80,17 +78,13 @@ internal sealed class Asks(TimeProvider clock, Action<string, byte[]> send)
             var next = await Task.WhenAny(open);
             open.Remove(next);
             var (peer, answer) = await next;
-            if (answer is null)
-                continue;
-            answered.Add(peer);
-            if (!isEnough(peer, answer))
+            if (answer is null || !isEnough(peer, answer))
                 continue;
             await enough.CancelAsync();
             break;
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        return answered;
 
         async Task<byte[]?> OneAsync(string peer)
         {
@@ -109,7 +103,7 @@ internal sealed class Asks(TimeProvider clock, Action<string, byte[]> send)
     /// <summary>The same for what came over a line, where it is an answer.</summary>
     public void Hear(string peer, ReadOnlyMemory<byte> content) => _ = Bytes.TryRead(content, r =>
     {
-        if ((Speech)r.ReadByte() == Speech.Answer)
+        if ((MessageKind)r.ReadByte() == MessageKind.Answer)
             Hear(peer, r.ReadInt64(), r.ReadBoolean() ? r.ReadBlock() : null);
         return this;
     });

@@ -3,7 +3,7 @@ using AspireElection.Stores.Quorum.Protocol;
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
 /// <summary>Terms that nobody leads in, or not any more: the promises made to them must not keep the next leader waiting.</summary>
-public sealed class VainTermTests
+public sealed class AbandonedTermTests
 {
     private static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
 
@@ -20,7 +20,7 @@ public sealed class VainTermTests
         _group.Deliver(m => m is VoteRequest or VoteAnswer);
         Assert.Equal(new Lost(1, LostBecause.HigherTerm), _group.Events<Lost>("a").Single());
         Assert.DoesNotContain("abc", i => _group.Events<Elected>(i.ToString()).Any());
-        NextWithinMilliseconds(600);
+        _group.RunWithin(600, () => _group.Peers.Values.Any(p => p.Leads));
     }
 
     // The same after a was told that it leads: its candidate may trust, until it says that it does not.
@@ -46,7 +46,7 @@ public sealed class VainTermTests
         _group.Do("a", r => r.Disown(_group.Now, 2));
         Assert.Empty(_group.Wire.OfType<SeatReleased>());
         _group.Do("a", r => r.Disown(_group.Now, 1));
-        NextWithinMilliseconds(600);
+        _group.RunWithin(600, () => _group.Peers.Values.Any(p => p.Leads));
     }
 
     // c leads after all, and is gone before b heard of it: a knows that nobody trusts in its own term, and says so when it stands.
@@ -64,9 +64,7 @@ public sealed class VainTermTests
         Assert.Equal(("c", new Lost(1, LostBecause.HigherTerm)), (_group["a"].Leader, _group.Events<Lost>("a").Single()));
         _group.Do("a", r => r.Disown(_group.Now, 1));
         _group.Stand("a", lease: LongLease);
-        var freeAt = _group.Now;
-        _group.RunUntil(() => _group["a"].Leads, "ab");
-        Assert.True(_group.Now - freeAt < TimeSpan.FromMilliseconds(600), $"{_group.Now - freeAt}");
+        _group.RunWithin(600, () => _group["a"].Leads, "ab");
     }
 
     // A candidacy that was cancelled while its term was being won leaves no lease behind.
@@ -88,7 +86,7 @@ public sealed class VainTermTests
     private void Collide()
     {
         _group.Stand("a", lease: LongLease);
-        _group.Do("c", r => r.Stand(_group.Now, RaftGroup.Standing("c", lease: LongLease) with { AtLeast = 9 }));
+        _group.Do("c", r => r.Stand(_group.Now, RaftGroup.Bid("c", lease: LongLease) with { AtLeast = 9 }));
         _group.Wake("a");
         _group.Wake("c");
         _group.Deliver(m => m is PreVoteRequest or PreVoteAnswer);
@@ -98,11 +96,4 @@ public sealed class VainTermTests
 
     private void Deliver(string one, string other) =>
         _group.Deliver(m => m is VoteRequest or VoteAnswer && ((m.From == one && m.To == other) || (m.From == other && m.To == one)));
-
-    private void NextWithinMilliseconds(double limit)
-    {
-        var freeAt = _group.Now;
-        _group.RunUntil(() => _group.Peers.Values.Any(p => p.Leads));
-        Assert.True(_group.Now - freeAt < TimeSpan.FromMilliseconds(limit), $"{_group.Now - freeAt}");
-    }
 }

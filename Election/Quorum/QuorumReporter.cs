@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>What a peer tells people: changes once, what repeats itself once a minute.</summary>
-internal sealed class QuorumNews(ILogger logger, TimeProvider clock, Action<string, int, int>? majority)
+internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<string, int, int>? majority)
 {
     private const int MostRemembered = 256;
 

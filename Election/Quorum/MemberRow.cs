@@ -1,0 +1,33 @@
+using AspireElection.Stores.Quorum.Wire;
+
+namespace AspireElection.Stores.Quorum;
+
+/// <summary>What a member last said of itself, or that it left.</summary>
+/// <param name="Member">As it said, with its times by its own peer's clock.</param>
+/// <param name="Gone">It left or was removed; a later heartbeat brings it back.</param>
+internal sealed record MemberRow(Member Member, bool Gone)
+{
+    public void Write(BinaryWriter writer)
+    {
+        writer.Write(Member.Id);
+        writer.Write((byte)Member.Role);
+        writer.Write(Member.Priority);
+        writer.WriteOptional(Member.Address);
+        writer.Write(Member.Term);
+        writer.Write(Member.Joined.UtcTicks);
+        writer.Write(Member.LastHeartbeat.UtcTicks);
+        writer.Write(Gone);
+    }
+
+    public static MemberRow Read(BinaryReader reader, string election) => new(
+        new Member(
+            election,
+            reader.ReadCandidate(),
+            (Role)reader.ReadByte(),
+            reader.ReadInt32(),
+            reader.ReadOptional(),
+            reader.ReadInt64(),
+            new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero),
+            new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero)),
+        reader.ReadBoolean());
+}
