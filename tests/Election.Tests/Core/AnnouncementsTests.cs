@@ -17,9 +17,7 @@ public sealed class AnnouncementsTests
         var (leader, _) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
         var followers = new List<Candidate>();
         for (var number = 2; number <= 5; number++)
-            followers.Add(nodes.New($"node-{number}", o => o.Announcements = announcements).Candidate);
-        foreach (var follower in followers)
-            await follower.StartAsync();
+            followers.Add((await nodes.StartAsync($"node-{number}", o => o.Announcements = announcements)).Candidate);
         await world.PassAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
 
         Assert.Equal(["Leads", "Heartbeat", "Heartbeat", "Heartbeat"], heard.Select(a => a.GetType().Name));
@@ -48,8 +46,7 @@ public sealed class AnnouncementsTests
     {
         var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
         var (leader, way) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
-        var (follower, _) = nodes.New("node-2", o => o.Announcements = announcements);
-        await follower.StartAsync();
+        var (follower, _) = await nodes.StartAsync("node-2", o => o.Announcements = announcements);
         await world.PassAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
         Assert.Equal(Role.Follower, follower.Role);
         var last = world.Clock.Now;
@@ -61,21 +58,16 @@ public sealed class AnnouncementsTests
         Assert.False(leader.IsLeader, "nobody stands ready while the leader still believes");
         await world.UntilAsync(() => follower.IsLeader, Nodes.Lease, "the follower leads");
         Assert.InRange(world.Clock.Now - last, Nodes.Trust.Ticks, Nodes.Lease.Ticks + TimeSpan.TicksPerSecond);
-        await follower.StopAsync();
-        await leader.StopAsync();
     });
 
     [Fact]
     public void A_leader_elsewhere_whose_heartbeats_were_never_heard_here_is_not_missed() => SimulatedWorld.Run(async world =>
     {
         var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
-        var (leader, _) = await nodes.LeaderAsync("node-1");
-        var (follower, _) = nodes.New("node-2", o => o.Announcements = announcements);
-        await follower.StartAsync();
+        await nodes.LeaderAsync("node-1");
+        var (follower, _) = await nodes.StartAsync("node-2", o => o.Announcements = announcements);
         await world.PassAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(Role.Follower, follower.Role);
-        await follower.StopAsync();
-        await leader.StopAsync();
     });
 
     [Fact]

@@ -21,38 +21,32 @@ public sealed class BrokenWordTests
         Assert.False(first.IsLeader, "two lead");
         Assert.True(second.IsLeader);
         Assert.Equal(LossReason.Lost, reason);
-        await second.StopAsync();
-        await first.StopAsync();
     });
 
     [Fact]
     public void A_term_that_the_store_took_back_before_its_confirmed_end_is_reported() => SimulatedWorld.Run(async world =>
     {
         using var log = new KeptLog();
-        var store = new InProcessStore(world.Clock);
-        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = Nodes.Lease };
-        var leader = new Candidate(Nodes.Election, store, options, log, world.Clock, world.Threads, new Random(1));
-        await leader.UntilLeadingAsync();
+        var nodes = new Nodes(world, log);
+        var (leader, _) = await nodes.LeaderAsync("node-1");
         var term = leader.Leadership!.Token;
-        store.Wipe();
+        nodes.Wipe();
         await world.UntilAsync(() => leader.Leadership?.Token != term, Nodes.Lease, "the term is over");
         Assert.Contains(log.Lines, l => l.Contains($"took term {term}", StringComparison.Ordinal));
-        Assert.Contains(log.Lines, l => l.Contains(((IElectionStore)store).Promise, StringComparison.Ordinal));
-        await leader.StopAsync();
+        Assert.Contains(log.Lines, l => l.Contains(nodes.Store.Promise, StringComparison.Ordinal));
     });
 
     [Fact]
-    public void A_term_that_ended_in_order_is_not_reported() => SimulatedWorld.Run(async world =>
+    public void A_term_that_ended_in_order_is_logged_with_its_reason_and_not_reported() => SimulatedWorld.Run(async world =>
     {
         using var log = new KeptLog();
-        var store = new InProcessStore(world.Clock);
-        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = Nodes.Lease };
-        var leader = new Candidate(Nodes.Election, store, options, log, world.Clock, world.Threads, new Random(1));
-        await leader.UntilLeadingAsync();
+        var (leader, _) = await new Nodes(world, log).LeaderAsync("node-1");
+        var term = leader.Leadership!.Token;
         await leader.ResignAsync();
         world.Clock.Skip(Nodes.Lease * 2);
         await world.PassAsync(Nodes.Lease);
         await leader.StopAsync();
+        Assert.Contains($"node-1 lost leadership of election 'jobs', term {term}: resigned", log.Lines);
         Assert.DoesNotContain(log.Lines, l => l.Contains("took term", StringComparison.Ordinal));
     });
 
@@ -88,8 +82,6 @@ public sealed class BrokenWordTests
         goesOn.Set();
         await released.Task.WaitAsync(bound);
         // It is cancelled on a thread of its own, which may be late.
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var lost = held.Lost.Register(told.SetResult);
-        await told.Task.WaitAsync(bound);
+        await SimulatedWorld.CancelledAsync(held.Lost).WaitAsync(bound);
     }
 }

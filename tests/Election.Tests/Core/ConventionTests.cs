@@ -1,12 +1,13 @@
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
+using AspireElection.Tests.Mistakes;
 
 namespace AspireElection.Tests.Core;
 
 /// <summary>What keeps stores and core apart.</summary>
 public sealed partial class ConventionTests
 {
-    private static readonly string Election = Path.Combine(Root(), "Election");
+    private static readonly string Election = Path.Combine(SourceFolder.Root, "Election");
 
     public static TheoryData<string> Stores => [.. Directory.GetDirectories(Path.Combine(Election, "Core", "Stores")).Select(d => $"Core/Stores/{Path.GetFileName(d)}"), "Redis", "Postgres", "Etcd", "Kubernetes", "Quorum"];
 
@@ -51,10 +52,10 @@ public sealed partial class ConventionTests
     [Fact]
     public void The_sdk_of_the_AppHost_is_of_its_packages_version()
     {
-        var packages = XDocument.Load(Path.Combine(Root(), "Directory.Packages.props")).Descendants("PackageVersion")
+        var packages = XDocument.Load(Path.Combine(SourceFolder.Root, "Directory.Packages.props")).Descendants("PackageVersion")
             .Where(p => p.Attribute("Include")!.Value.StartsWith("Aspire.", StringComparison.Ordinal))
             .Select(p => p.Attribute("Version")!.Value);
-        var sdk = XDocument.Load(Path.Combine(Root(), "AppHost", "AppHost.csproj")).Root!.Attribute("Sdk")!.Value;
+        var sdk = XDocument.Load(Path.Combine(SourceFolder.Root, "AppHost", "AppHost.csproj")).Root!.Attribute("Sdk")!.Value;
         Assert.Equal([sdk.Split('/')[1]], packages.Distinct());
     }
 
@@ -63,17 +64,6 @@ public sealed partial class ConventionTests
         Sources(folder).Where(f => Path.GetFileName(Path.GetDirectoryName(f)) is not ("Fencing" or "Migrations"));
 
     private static IEnumerable<string> Sources(string folder) => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories);
-
-    private static string Root()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "AspireElection.sln")))
-                return folder.FullName;
-        }
-
-        throw new InvalidOperationException("AspireElection.sln was not found above the tests.");
-    }
 
     [GeneratedRegex(@"^using (?:static )?([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Usings();

@@ -18,12 +18,7 @@ public sealed class HostingTests
     public async Task A_host_starts_its_elections_runs_the_jobs_and_resigns_when_it_stops()
     {
         await using var store = new InProcessStore(BootClock.Instance);
-        var builder = Host.CreateApplicationBuilder();
-        builder.AddElection("jobs", options => options.NodeId = "node-1")
-            .UseInProcess(store)
-            .AddLeaderJob<Remembering>();
-        builder.Services.AddSingleton<Memory>();
-        using var host = builder.Build();
+        using var host = Build(election => election.UseInProcess(store).AddLeaderJob<Remembering>());
         await host.StartAsync();
         var ran = await host.Services.GetRequiredService<Memory>().Ran.Task.WaitAsync(Bound);
         var candidate = host.Services.GetRequiredService<Elections>().Find("jobs")!;
@@ -46,9 +41,7 @@ public sealed class HostingTests
     public async Task A_host_takes_no_harm_of_a_user_who_campaigns_before_it_has_started()
     {
         await using var store = new InProcessStore(BootClock.Instance);
-        var builder = Host.CreateApplicationBuilder();
-        builder.AddElection("jobs", options => options.NodeId = "node-1").UseInProcess(store);
-        using var host = builder.Build();
+        using var host = Build(election => election.UseInProcess(store));
         var candidate = host.Services.GetRequiredKeyedService<Candidate>("jobs");
         var held = await candidate.UntilLeadingAsync().WaitAsync(Bound);
         await host.StartAsync();
@@ -75,35 +68,16 @@ public sealed class HostingTests
     [Fact]
     public void An_election_without_a_store_says_so()
     {
-        var builder = Host.CreateApplicationBuilder();
-        builder.AddElection("jobs", options => options.NodeId = "node-1");
-        using var host = builder.Build();
+        using var host = Build(_ => { });
         var wrong = Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<Elections>());
         Assert.StartsWith("Election 'jobs' has no store", wrong.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Jobs_whose_names_cannot_be_end_the_start_with_all_of_them()
-    {
-        var builder = Host.CreateApplicationBuilder();
-        builder.AddElection("jobs", options => options.NodeId = "node-1").UseInProcess()
-            .AddLeaderJob<Remembering>().AddLeaderJob<Nameless>().AddLeaderJob<Remembering>();
-        builder.Services.AddSingleton<Memory>();
-        using var host = builder.Build();
-        var wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
-        Assert.Equal(
-            "Jobs of election 'jobs': Nameless.Name is 'no name'; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -; "
-            + "'remembering' is the name of Remembering and Remembering; allowed: one job of a name",
-            wrong.Message);
-    }
-
-    [Fact]
     public async Task Of_services_and_jobs_that_cannot_be_the_users_own_classes_are_named()
     {
-        var builder = Host.CreateApplicationBuilder();
-        builder.AddElection("jobs", options => options.NodeId = "node-1").UseInProcess()
-            .AddLeaderService<Idle>().AddLeaderService<Idle>().AddLeaderService<Idle>("no name").AddLeaderJob<AtNoHour>();
-        using var host = builder.Build();
+        using var host = Build(election => election.UseInProcess()
+            .AddLeaderService<Idle>().AddLeaderService<Idle>().AddLeaderService<Idle>("no name").AddLeaderJob<AtNoHour>());
         var wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
         Assert.StartsWith(
             "Jobs of election 'jobs': Idle.Name is 'no name'; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -; "
@@ -126,13 +100,12 @@ public sealed class HostingTests
         await host.StopAsync();
     }
 
-    private sealed class Nameless : ILeaderJob
+    private static IHost Build(Action<ElectionBuilder> add)
     {
-        public string Name => "no name";
-
-        public JobSchedule Schedule { get; } = JobSchedule.Once("1");
-
-        public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) => Task.FromResult(JobOutcome.Done);
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddSingleton<Memory>();
+        add(builder.AddElection("jobs", options => options.NodeId = "node-1"));
+        return builder.Build();
     }
 
     private sealed class AtNoHour : ILeaderJob

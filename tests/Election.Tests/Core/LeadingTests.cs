@@ -6,18 +6,6 @@ namespace AspireElection.Tests.Core;
 public sealed class LeadingTests
 {
     [Fact]
-    public void A_lone_candidate_leads_at_once_and_keeps_its_term() => SimulatedWorld.Run(async world =>
-    {
-        var (candidate, _) = await new Nodes(world).LeaderAsync("node-1");
-        var term = candidate.Leadership!.Token;
-        await world.PassAsync(TimeSpan.FromMinutes(5));
-        Assert.True(candidate.IsLeader);
-        Assert.Equal(term, candidate.Leadership!.Token);
-        Assert.Equal(1, candidate.Snapshot().Transitions);
-        await candidate.StopAsync();
-    });
-
-    [Fact]
     public void Without_an_answer_trust_ends_a_margin_before_the_lease_counted_from_the_sending() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = await new Nodes(world).LeaderAsync("node-1");
@@ -31,8 +19,6 @@ public sealed class LeadingTests
         await world.PassAsync(TimeSpan.FromMilliseconds(1));
         Assert.True(held.Lost.IsCancellationRequested);
         Assert.Equal(LossReason.Expired, held.EndedBecause);
-        way.OnRenew = null;
-        await candidate.StopAsync();
     });
 
     [Fact]
@@ -40,8 +26,7 @@ public sealed class LeadingTests
     {
         var nodes = new Nodes(world);
         var (silent, way) = await nodes.LeaderAsync("node-1");
-        var (waiting, _) = nodes.New("node-2");
-        await waiting.StartAsync();
+        var (waiting, _) = await nodes.StartAsync("node-2");
         var held = silent.Leadership!;
         way.OnRenew = async (renew, _) =>
         {
@@ -50,9 +35,6 @@ public sealed class LeadingTests
         };
         await world.UntilAsync(() => !held.IsTrusted, Nodes.Lease, "trust ends");
         await world.UntilAsync(() => waiting.IsLeader, TimeSpan.FromMilliseconds(100), "the other leads");
-        way.OnRenew = null;
-        await silent.StopAsync();
-        await waiting.StopAsync();
     });
 
     [Fact]
@@ -60,9 +42,7 @@ public sealed class LeadingTests
     {
         var nodes = new Nodes(world);
         var end = new TaskCompletionSource();
-        var (stubborn, way) = nodes.New("node-1", o => o.WhileLeading.Add(_ => end.Task));
-        await stubborn.StartAsync();
-        await world.UntilAsync(() => stubborn.IsLeader, Nodes.Lease, "it leads");
+        var (stubborn, way) = await nodes.LeaderAsync("node-1", o => o.WhileLeading.Add(_ => end.Task));
         var held = stubborn.Leadership!;
         var released = false;
         way.OnRelease = () => released = true;
@@ -72,8 +52,6 @@ public sealed class LeadingTests
         Assert.False(released);
         end.SetResult();
         await world.UntilAsync(() => released, TimeSpan.FromMilliseconds(100), "the seat is given back");
-        way.OnRenew = null;
-        await stubborn.StopAsync();
     });
 
     [Fact]
@@ -93,29 +71,12 @@ public sealed class LeadingTests
         await world.UntilAsync(() => sentAt > 0, Nodes.Lease, "a renewal is sent");
         await world.UntilAsync(() => !held.IsTrusted, Nodes.Lease * 2, "trust ends");
         Assert.Equal(sentAt + Nodes.Trust.Ticks, world.Clock.Now);
-        way.OnRenew = null;
-        await candidate.StopAsync();
-    });
-
-    [Fact]
-    public void A_renewal_that_the_store_refuses_ends_the_leadership_now() => SimulatedWorld.Run(async world =>
-    {
-        var (candidate, way) = await new Nodes(world).LeaderAsync("node-1");
-        var held = candidate.Leadership!;
-        way.OnRenew = (_, _) =>
-        {
-            way.OnRenew = null;
-            return new ValueTask<RenewAnswer>(RenewAnswer.Lost);
-        };
-        await world.UntilAsync(() => held.EndedBecause is not null, Nodes.RenewPeriod + TimeSpan.FromMilliseconds(1), "it ends");
-        Assert.Equal(LossReason.Lost, held.EndedBecause);
-        await candidate.StopAsync();
     });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_term_that_was_lost_is_disowned_when_nobody_here_acts_for_it_any_more(bool drains) => SimulatedWorld.Run(async world =>
+    public void A_term_whose_renewal_is_refused_ends_now_and_is_disowned_when_nobody_here_acts_for_it_any_more(bool drains) => SimulatedWorld.Run(async world =>
     {
         var work = new TaskCompletionSource();
         var (candidate, way) = await new Nodes(world).LeaderAsync("node-1", o =>
@@ -133,7 +94,7 @@ public sealed class LeadingTests
         };
         way.OnRenew = (_, _) => new ValueTask<RenewAnswer>(RenewAnswer.Lost);
         var resigning = drains ? candidate.ResignAsync() : Task.FromResult(false);
-        await world.UntilAsync(() => held.EndedBecause is not null, Nodes.Lease, "it ends");
+        await world.UntilAsync(() => held.EndedBecause is not null, Nodes.RenewPeriod + TimeSpan.FromMilliseconds(1), "it ends");
         Assert.Equal(LossReason.Lost, held.EndedBecause);
         Assert.Equal(0, released);
         way.OnRenew = null;
@@ -141,19 +102,17 @@ public sealed class LeadingTests
         await world.UntilAsync(() => released > 0, Nodes.RenewPeriod, "it is given up");
         Assert.False(await resigning);
         Assert.Equal(1, released);
-        await candidate.StopAsync();
     });
 
     [Fact]
     public void A_doubt_of_the_store_is_followed_by_a_renewal_at_once() => SimulatedWorld.Run(async world =>
     {
-        var (candidate, way) = await new Nodes(world).LeaderAsync("node-1");
+        var (_, way) = await new Nodes(world).LeaderAsync("node-1");
         await world.PassAsync(TimeSpan.FromMilliseconds(10));
         var before = way.Renewals;
         way.Candidacy!.RenewNow();
         await world.PassAsync(TimeSpan.FromMilliseconds(1));
         Assert.Equal(before + 1, way.Renewals);
-        await candidate.StopAsync();
     });
 
     [Fact]
@@ -170,7 +129,6 @@ public sealed class LeadingTests
         await candidate.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromMilliseconds(1));
         Assert.Equal(1, way.Renewals);
-        await candidate.StopAsync();
     });
 
     [Fact]
@@ -186,7 +144,6 @@ public sealed class LeadingTests
         await world.PassAsync(TimeSpan.FromMinutes(1));
         Assert.True(candidate.IsLeader);
         Assert.Equal(1, candidate.Snapshot().Transitions);
-        await candidate.StopAsync();
     });
 
     [Fact]
@@ -199,7 +156,6 @@ public sealed class LeadingTests
         Assert.False(held.IsTrusted);
         await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease, "it is elected again");
         Assert.True(candidate.Leadership!.Token > held.Token);
-        await candidate.StopAsync();
     });
 
     [Fact]
@@ -221,8 +177,6 @@ public sealed class LeadingTests
             Assert.Equal(end, lost.At);
             break;
         }
-
-        await candidate.StopAsync();
     });
 
     [Theory]
@@ -232,15 +186,12 @@ public sealed class LeadingTests
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
-        var (follower, _) = nodes.New("node-2");
-        await follower.StartAsync();
+        var (follower, _) = await nodes.StartAsync("node-2");
         var term = leader.Leadership!.Token;
         world.Clock.WallOffset = TimeSpan.FromSeconds(seconds);
         await world.PassAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(term, leader.Leadership!.Token);
         Assert.False(follower.IsLeader);
-        await leader.StopAsync();
-        await follower.StopAsync();
     });
 
     [Fact]
@@ -263,7 +214,6 @@ public sealed class LeadingTests
         Assert.False(candidate.IsLeader);
         way.OnAcquire = null;
         await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease * 3, "it leads by a grant in time");
-        await candidate.StopAsync();
     });
 
     [Fact]
@@ -281,7 +231,6 @@ public sealed class LeadingTests
         Assert.False(leader.IsLeader);
         await world.PassAsync(TimeSpan.FromMilliseconds(1));
         Assert.True(lost.IsCancellationRequested);
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -289,16 +238,12 @@ public sealed class LeadingTests
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1", o => o.Priority = 10);
-        var (second, _) = nodes.New("node-2", o => o.Priority = 5);
-        var (third, _) = nodes.New("node-3");
-        await second.StartAsync();
-        await third.StartAsync();
+        await nodes.StartAsync("node-2", o => o.Priority = 5);
+        var (third, _) = await nodes.StartAsync("node-3");
         await world.PassAsync(TimeSpan.FromSeconds(1));
         third.Priority = 7;
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await leader.StopAsync();
         await world.UntilAsync(() => third.IsLeader, TimeSpan.FromSeconds(1), "the better of those who wait leads");
-        await third.StopAsync();
-        await second.StopAsync();
     });
 }

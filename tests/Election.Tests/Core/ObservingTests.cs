@@ -31,7 +31,6 @@ public sealed class ObservingTests
         await reading;
         Assert.Equal(["leads", "new node-1", "lost Resigned", "new node-2"], called);
         Assert.Equal(called, streamed.Where(s => s != "leaderless"));
-        await second.StopAsync();
     });
 
     [Fact]
@@ -39,24 +38,20 @@ public sealed class ObservingTests
     {
         var nodes = new Nodes(world);
         var beats = new List<long>();
-        var started = new List<Candidate>();
         for (var i = 0; i < 50; i++)
         {
             // Observers: a change of its role would make a node beat as well.
             var (node, store) = nodes.New($"node-{i}", o => o.Observer = true);
             store.OnHeartbeat = () => beats.Add(world.Clock.Now);
             await node.StartAsync();
-            started.Add(node);
         }
 
-        var lease = started[0].LeaseDuration;
+        var lease = Nodes.Lease;
         await world.PassAsync(lease * 2);
         beats.Clear();
         await world.PassAsync(lease);
         Assert.InRange(beats.Count, 49, 51);
         Assert.True(beats.GroupBy(at => at / (lease.Ticks / 10)).Max(g => g.Count()) <= 15, "no tenth of a lease has much more than its share");
-        foreach (var node in started)
-            await node.StopAsync();
     });
 
     [Fact]
@@ -207,8 +202,7 @@ public sealed class ObservingTests
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1", o => o.Address = () => "http://127.0.0.1:8081");
-        var (follower, _) = nodes.New("node-2");
-        await follower.StartAsync();
+        var (follower, _) = await nodes.StartAsync("node-2");
         await world.PassAsync(TimeSpan.FromSeconds(15));
         var seen = follower.Snapshot();
         Assert.Equal(Role.Follower, seen.Role);
@@ -218,25 +212,20 @@ public sealed class ObservingTests
         Assert.InRange(seen.LeaseRemaining, TimeSpan.FromSeconds(6), Nodes.Lease);
         Assert.Equal(["node-1", "node-2"], seen.Members.Select(m => m.Id.NodeId));
         Assert.Equal([Role.Leader, Role.Follower], seen.Members.Select(m => m.Role));
-        await leader.StopAsync();
-        await follower.StopAsync();
     });
 
     [Fact]
     public void An_observer_watches_and_never_stands() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
-        var (observer, _) = nodes.New("watcher", o => o.Observer = true);
-        await observer.StartAsync();
+        var (observer, _) = await nodes.StartAsync("watcher", o => o.Observer = true);
         await world.PassAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(Role.Observer, observer.Role);
         Assert.Null(observer.Leader);
-        var (leader, _) = await nodes.LeaderAsync("node-1");
+        await nodes.LeaderAsync("node-1");
         await world.PassAsync(TimeSpan.FromSeconds(11));
         Assert.Equal("node-1", observer.Leader?.NodeId);
         Assert.Contains(observer.Members, m => m is { Id.NodeId: "watcher", Role: Role.Observer });
-        await leader.StopAsync();
-        await observer.StopAsync();
     });
 
     [Fact]
@@ -253,7 +242,6 @@ public sealed class ObservingTests
         await observer.StartAsync();
         await world.PassAsync(TimeSpan.FromSeconds(1));
         Assert.Equal(Role.Observer, observer.Role);
-        await observer.StopAsync();
     });
 
     [Fact]
@@ -269,14 +257,13 @@ public sealed class ObservingTests
         way.Away = null;
         await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease * 2, "it leads");
         Assert.Null(candidate.StoreTrouble);
-        await candidate.StopAsync();
     });
 
     [Fact]
     public void Members_that_a_store_only_remembers_are_no_answer_of_its_server() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
-        var (leader, _) = await nodes.LeaderAsync("node-1");
+        await nodes.LeaderAsync("node-1");
         var (candidate, way) = nodes.New("node-2");
         way.OnObserve = _ => NothingAsync();
         await candidate.StartAsync();
@@ -291,15 +278,13 @@ public sealed class ObservingTests
         way.Recalls = null;
         await world.PassAsync(Nodes.Lease * 1.5);
         Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
-        await candidate.StopAsync();
-        await leader.StopAsync();
     });
 
     [Fact]
     public void A_store_that_stands_still_is_noticed_before_a_question_of_a_whole_lease_has_failed() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
-        var (leader, _) = await nodes.LeaderAsync("node-1");
+        await nodes.LeaderAsync("node-1");
         var (candidate, way) = nodes.New("node-2");
         way.OnObserve = _ => NothingAsync();
         await candidate.StartAsync();
@@ -314,7 +299,6 @@ public sealed class ObservingTests
         Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
         await candidate.StopAsync();
         Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -322,15 +306,12 @@ public sealed class ObservingTests
     {
         var nodes = new Nodes(world);
         var (one, _) = await nodes.LeaderAsync("node-1");
-        var (other, _) = nodes.New("node-1");
-        await other.StartAsync();
+        var (other, _) = await nodes.StartAsync("node-1");
         await world.PassAsync(TimeSpan.FromMinutes(1));
         Assert.True(one.IsLeader);
         Assert.False(other.IsLeader);
         Assert.Equal(2, one.Members.Count);
         Assert.NotEqual(one.Id.Incarnation, other.Id.Incarnation);
-        await one.StopAsync();
-        await other.StopAsync();
     });
 
     [Fact]
@@ -338,8 +319,7 @@ public sealed class ObservingTests
     {
         var nodes = new Nodes(world);
         var (leader, way) = await nodes.LeaderAsync("node-1");
-        var (follower, _) = nodes.New("node-2");
-        await follower.StartAsync();
+        var (follower, _) = await nodes.StartAsync("node-2");
         await world.PassAsync(TimeSpan.FromSeconds(30));
         var held = leader.Leadership!;
         // Only the leader is cut off, and then the store forgets.
@@ -348,23 +328,7 @@ public sealed class ObservingTests
         await world.UntilAsync(() => follower.IsLeader, Nodes.Lease * 2, "the follower leads one day");
         Assert.False(held.IsTrusted);
         Assert.True(follower.Leadership!.Token > held.Token);
-        way.Away = null;
-        await follower.StopAsync();
-        await leader.StopAsync();
     });
-
-    [Fact]
-    public void What_a_candidate_knows_outlives_the_sighting_of_an_empty_seat_that_nobody_released()
-    {
-        var candidacy = new Candidacy("jobs", new CandidateId("node-2", "b"), Nodes.Lease);
-        var held = new Sighting(new Leader("node-1", "a", null, 7, default), EndsAt: 100);
-        candidacy.Saw(held);
-        candidacy.Saw(new Sighting(null, 0));
-        Assert.Same(held, candidacy.LastSeen);
-        candidacy.Saw(new Sighting(null, 0, Released: true));
-        Assert.Null(candidacy.LastSeen!.Leader);
-        Assert.Equal(7, candidacy.HighestToken);
-    }
 
     /// <summary>A watch over which nothing comes.</summary>
     private static async IAsyncEnumerable<Sighting> NothingAsync()

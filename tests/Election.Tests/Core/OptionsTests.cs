@@ -5,9 +5,6 @@ namespace AspireElection.Tests.Core;
 public sealed class OptionsTests
 {
     [Fact]
-    public void Defaults_are_fine() => Assert.Empty(ElectionOptionsValidator.Problems("jobs", new ElectionOptions { NodeId = "node-1" }));
-
-    [Fact]
     public void All_problems_are_reported_at_once_with_value_and_what_is_allowed()
     {
         var problems = ElectionOptionsValidator.Problems("no spaces", new ElectionOptions
@@ -26,32 +23,17 @@ public sealed class OptionsTests
         Assert.Equal(new ElectionOptionsProblem("RetryPeriod", "10s", "above 0, below the lease duration of 10s"), problems[4]);
     }
 
-    [Theory]
-    [InlineData(99, "LeaseDuration")]
-    [InlineData(100, null)]
-    public void The_shortest_lease_is_100_ms(int milliseconds, string? problem)
-    {
-        var problems = ElectionOptionsValidator.Problems(
-            "jobs", new ElectionOptions { NodeId = "a", LeaseDuration = TimeSpan.FromMilliseconds(milliseconds) });
-        Assert.Equal(problem, problems.SingleOrDefault()?.Setting);
-    }
-
-    [Theory]
-    [InlineData(4_500, true)]
-    [InlineData(4_501, false)]
-    public void A_renew_period_is_at_most_half_of_lease_minus_margin(int milliseconds, bool allowed)
-    {
-        var problems = ElectionOptionsValidator.Problems(
-            "jobs", new ElectionOptions { NodeId = "a", RenewPeriod = TimeSpan.FromMilliseconds(milliseconds) });
-        Assert.Equal(allowed, problems.Count == 0);
-    }
-
     /// <summary>Heartbeat interval, election timeout and node timeout, and what belongs to them: each at its limit and just beyond.</summary>
     [Theory]
+    [InlineData("LeaseDuration", 99, "LeaseDuration")]
+    [InlineData("LeaseDuration", 100, null)]
+    [InlineData("LeaseDuration", 86_400_000, null)]
     [InlineData("Margin", 0, null)]
     [InlineData("Margin", 3_333, null)]
     [InlineData("Margin", 3_334, "RenewPeriod")]
     [InlineData("Margin", -1, "Margin")]
+    [InlineData("RenewPeriod", 4_500, null)]
+    [InlineData("RenewPeriod", 4_501, "RenewPeriod")]
     [InlineData("RenewPeriod", 1, null)]
     [InlineData("RenewPeriod", 0, "RenewPeriod")]
     [InlineData("RetryPeriod", 9_999, null)]
@@ -60,6 +42,7 @@ public sealed class OptionsTests
     [InlineData("NodeTimeout", 10_001, null)]
     [InlineData("NodeTimeout", 10_000, "NodeTimeout")]
     [InlineData("NodeTimeout", 5_000, "NodeTimeout")]
+    [InlineData("DrainLimit", 86_400_000, null)]
     [InlineData("DrainLimit", 0, null)]
     [InlineData("DrainLimit", -1, "DrainLimit")]
     public void Durations_fit_the_lease_of_10_s_and_each_other(string setting, int milliseconds, string? problem)
@@ -84,13 +67,6 @@ public sealed class OptionsTests
             Assert.Equal(["NodeId", setting], problems.Select(p => p.Setting));
             Assert.Equal("at most 24h, and not below 0", problems[1].Allowed);
         }
-    }
-
-    [Fact]
-    public void The_longest_lease_is_24_h()
-    {
-        var options = new ElectionOptions { NodeId = "a", LeaseDuration = TimeSpan.FromHours(24), DrainLimit = TimeSpan.FromHours(24) };
-        Assert.Empty(ElectionOptionsValidator.Problems("jobs", options));
     }
 
     [Fact]

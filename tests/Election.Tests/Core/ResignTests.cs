@@ -16,7 +16,7 @@ public sealed class ResignTests
             o.DrainLimit = TimeSpan.FromSeconds(30);
             o.WhileLeading.Add(async held =>
             {
-                await Cancelled(held.Resigning);
+                await SimulatedWorld.CancelledAsync(held.Resigning);
                 await world.PassAsync(TimeSpan.FromSeconds(20));
                 Assert.True(held.IsTrusted, "still the leader at the end of a drain longer than its lease");
                 drained = true;
@@ -31,7 +31,6 @@ public sealed class ResignTests
         Assert.True(await leader.ResignAsync());
         Assert.True(releasedAfterDrain);
         Assert.True(way.Renewals > before + 4);
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -43,37 +42,13 @@ public sealed class ResignTests
             o.DrainLimit = TimeSpan.FromSeconds(4);
             o.WhileLeading.Add(async held =>
             {
-                await Cancelled(held.Lost);
+                await SimulatedWorld.CancelledAsync(held.Lost);
                 cutAt = world.Clock.Now;
             });
         });
         var toldAt = world.Clock.Now;
         await leader.ResignAsync();
         Assert.Equal(TimeSpan.FromSeconds(4), TimeSpan.FromTicks(cutAt - toldAt));
-        await leader.StopAsync();
-    });
-
-    [Fact]
-    public void A_successor_leads_without_waiting_for_the_lease_and_never_beside_the_old_leader() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new Nodes(world);
-        var (first, _) = await nodes.LeaderAsync("node-1");
-        var (second, _) = nodes.New("node-2");
-        await second.StartAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(1));
-        var old = first.Leadership!.Token;
-        var resigning = first.ResignAsync();
-        var end = world.Clock.Now + TimeSpan.FromMilliseconds(100).Ticks;
-        while (world.Clock.Now < end && !second.IsLeader)
-        {
-            Assert.False(first.IsLeader && second.IsLeader);
-            await world.PassAsync(TimeSpan.FromMilliseconds(1));
-        }
-
-        Assert.True(await resigning);
-        Assert.True(second.Leadership!.Token > old);
-        await second.StopAsync();
-        await first.StopAsync();
     });
 
     [Fact]
@@ -81,10 +56,8 @@ public sealed class ResignTests
     {
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("node-1");
-        var (second, _) = nodes.New("node-2");
-        var (third, _) = nodes.New("node-3");
-        await second.StartAsync();
-        await third.StartAsync();
+        var (second, _) = await nodes.StartAsync("node-2");
+        var (third, _) = await nodes.StartAsync("node-3");
         await world.PassAsync(TimeSpan.FromSeconds(25));
         await first.ResignAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
@@ -96,7 +69,6 @@ public sealed class ResignTests
         await third.StopAsync();
         await world.UntilAsync(() => first.IsLeader, TimeSpan.FromSeconds(4), "nobody else takes the seat, so the first stands again");
         Assert.True(world.Clock.Now - resignedAt < Nodes.Lease.Ticks, "within the lease");
-        await first.StopAsync();
     });
 
     [Fact]
@@ -117,8 +89,6 @@ public sealed class ResignTests
         await first.ResignAsync();
         await world.UntilAsync(() => first.IsLeader || second.IsLeader, TimeSpan.FromSeconds(1), "one of both leads");
         Assert.True(second.IsLeader);
-        await second.StopAsync();
-        await first.StopAsync();
     });
 
     [Fact]
@@ -126,15 +96,12 @@ public sealed class ResignTests
     {
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("node-1");
-        var (second, _) = nodes.New("node-2");
-        await second.StartAsync();
+        var (second, _) = await nodes.StartAsync("node-2");
         await world.PassAsync(TimeSpan.FromSeconds(25));
         await first.ResignAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
         await second.ResignAsync();
         await world.UntilAsync(() => first.IsLeader || second.IsLeader, TimeSpan.FromSeconds(4), "one of both leads again");
-        await first.StopAsync();
-        await second.StopAsync();
     });
 
     [Fact]
@@ -143,8 +110,7 @@ public sealed class ResignTests
         var nodes = new Nodes(world);
         var (better, _) = await nodes.LeaderAsync("node-1", o => o.Priority = 5);
         var leaders = new List<string>();
-        var (other, _) = nodes.New("node-2", o => o.Callbacks.NewLeader = leader => leaders.Add(leader.NodeId));
-        await other.StartAsync();
+        var (other, _) = await nodes.StartAsync("node-2", o => o.Callbacks.NewLeader = leader => leaders.Add(leader.NodeId));
         await world.PassAsync(TimeSpan.FromSeconds(25));
         await better.ResignAsync();
         await world.UntilAsync(() => other.IsLeader, TimeSpan.FromSeconds(1), "the other one leads");
@@ -153,8 +119,6 @@ public sealed class ResignTests
         Assert.Equal(term, other.Leadership?.Token);
         await world.UntilAsync(() => better.IsLeader, TimeSpan.FromMinutes(1), "the better one leads again");
         Assert.Equal(["node-1", "node-2", "node-1"], leaders);
-        await better.StopAsync();
-        await other.StopAsync();
     });
 
     [Fact]
@@ -165,31 +129,33 @@ public sealed class ResignTests
         await only.ResignAsync();
         await world.UntilAsync(() => only.IsLeader, TimeSpan.FromSeconds(1), "it leads again");
         Assert.True(only.Leadership!.Token > term);
-        await only.StopAsync();
     });
 
     [Fact]
-    public void A_strictly_higher_priority_is_handed_the_seat_and_a_tie_is_not() => SimulatedWorld.Run(async world =>
+    public void A_strictly_higher_priority_is_handed_the_seat_after_the_drain_and_a_tie_is_not() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         LossReason? reason = null;
+        var drained = false;
         var (first, _) = await nodes.LeaderAsync("node-2", o =>
         {
             o.Priority = 5;
             o.Callbacks.LostLeadership = (_, why) => reason = why;
+            o.WhileLeading.Add(async held =>
+            {
+                await SimulatedWorld.CancelledAsync(held.Resigning);
+                await world.PassAsync(TimeSpan.FromSeconds(2));
+                drained = held.IsTrusted;
+            });
         });
-        var (tie, _) = nodes.New("node-1", o => o.Priority = 5);
-        await tie.StartAsync();
+        await nodes.StartAsync("node-1", o => o.Priority = 5);
         await world.PassAsync(TimeSpan.FromMinutes(2));
         Assert.True(first.IsLeader);
-        var (better, _) = nodes.New("node-9", o => o.Priority = 6);
-        await better.StartAsync();
+        var (better, _) = await nodes.StartAsync("node-9", o => o.Priority = 6);
         await world.UntilAsync(() => better.IsLeader, TimeSpan.FromMinutes(1), "the better one leads");
-        Assert.Equal(LossReason.Preempted, reason);
+        Assert.Equal((LossReason.Preempted, true), (reason, drained));
         await world.PassAsync(TimeSpan.FromMinutes(2));
         Assert.True(better.IsLeader, "no flapping");
-        foreach (var node in new[] { better, tie, first })
-            await node.StopAsync();
     });
 
     [Fact]
@@ -198,15 +164,13 @@ public sealed class ResignTests
         var nodes = new Nodes(world);
         LossReason? reason = null;
         var (first, _) = await nodes.LeaderAsync("node-1", o => o.Callbacks.LostLeadership = (_, why) => reason = why);
-        var (second, _) = nodes.New("node-2");
-        await second.StartAsync();
+        var (second, _) = await nodes.StartAsync("node-2");
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await first.StopAsync();
         Assert.Equal(LossReason.Stopped, reason);
         Assert.Equal(Role.Stopped, first.Role);
         Assert.Equal(["node-2"], (await nodes.Store.ListAsync(Nodes.Election, default)).Select(m => m.Id.NodeId));
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMilliseconds(100), "the second leads");
-        await second.StopAsync();
     });
 
     [Fact]
@@ -216,7 +180,7 @@ public sealed class ResignTests
         var (leader, way) = await new Nodes(world).LeaderAsync("node-1", o => o.WhileLeading.Add(async held =>
         {
             Assert.Equal(1, ++running);
-            await Cancelled(held.Lost);
+            await SimulatedWorld.CancelledAsync(held.Lost);
             await world.PassAsync(TimeSpan.FromSeconds(2));
             running--;
         }));
@@ -228,13 +192,5 @@ public sealed class ResignTests
         await world.UntilAsync(() => !leader.IsLeader, Nodes.Lease, "it loses the seat");
         await world.UntilAsync(() => leader.IsLeader, Nodes.Lease * 3, "it leads again");
         Assert.Equal(1, running);
-        await leader.StopAsync();
     });
-
-    private static Task Cancelled(CancellationToken token)
-    {
-        var source = new TaskCompletionSource();
-        token.Register(() => source.TrySetResult());
-        return source.Task;
-    }
 }

@@ -17,7 +17,7 @@ public sealed class RobustnessTests
             o.WhileLeading.Add(async held =>
             {
                 running = true;
-                await Cancelled(held.Resigning);
+                await SimulatedWorld.CancelledAsync(held.Resigning);
                 await world.PassAsync(TimeSpan.FromSeconds(5));
                 running = false;
             });
@@ -29,7 +29,6 @@ public sealed class RobustnessTests
         Assert.True(running);
         Assert.True(await leader.ResignAsync());
         Assert.False(releasedUnderWork);
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -48,8 +47,6 @@ public sealed class RobustnessTests
         await world.PassAsync(Nodes.Lease * 2);
         Assert.True(node.IsLeader);
         Assert.Null(node.Leader!.Address);
-        broken = false;
-        await node.StopAsync();
     });
 
     [Fact]
@@ -67,9 +64,6 @@ public sealed class RobustnessTests
             Assert.True(leader.LoopSilence < Nodes.Lease * 2, $"silent for {leader.LoopSilence}");
             await world.PassAsync(TimeSpan.FromSeconds(1));
         }
-
-        way.OnRenew = null;
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -95,7 +89,7 @@ public sealed class RobustnessTests
     public void A_store_that_ignores_its_token_does_not_hang_the_stop() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
-        var (leader, _) = await nodes.LeaderAsync("node-1");
+        await nodes.LeaderAsync("node-1");
         var (waiter, way) = nodes.New("node-2");
         way.OnAcquire = _ => new ValueTask<Grant>(new TaskCompletionSource<Grant>().Task);
         await waiter.StartAsync();
@@ -103,7 +97,6 @@ public sealed class RobustnessTests
         var before = world.Clock.Now;
         await waiter.StopAsync();
         Assert.True(world.Clock.Now - before <= Nodes.Lease.Ticks, "within a lease");
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -137,11 +130,4 @@ public sealed class RobustnessTests
         Assert.Null(way.Candidacy);
         Assert.Equal(Role.Stopped, node.Role);
     });
-
-    private static Task Cancelled(CancellationToken token)
-    {
-        var source = new TaskCompletionSource();
-        token.Register(() => source.TrySetResult());
-        return source.Task;
-    }
 }

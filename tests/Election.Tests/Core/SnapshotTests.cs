@@ -28,9 +28,6 @@ public sealed class SnapshotTests
         }
 
         Assert.True(led, "the follower led, and the old leader had last said that it does");
-        way.Away = null;
-        foreach (var node in all)
-            await node.StopAsync();
     });
 
     [Fact]
@@ -50,7 +47,6 @@ public sealed class SnapshotTests
         Assert.Equal(0, node.Snapshot().Term);
         await world.UntilAsync(() => node.IsLeader, TimeSpan.FromSeconds(1), "it leads");
         Assert.Equal(node.Leadership!.Token, node.Snapshot().Term);
-        await node.StopAsync();
     });
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using AspireElection.Stores.InProcess;
 using AspireElection.Telemetry;
 using AspireElection.Tests.Simulation;
 
@@ -32,8 +31,7 @@ public sealed class TelemetryTests
     [Fact]
     public async Task What_goes_on_for_long_is_in_no_span_of_its_starter()
     {
-        using var activities = new ActivityListener { ShouldListenTo = source => source.Name == "starter", Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData };
-        ActivitySource.AddActivityListener(activities);
+        using var activities = Spans.Listen(_ => { }, "starter");
         using var source = new ActivitySource("starter");
         using var span = source.StartActivity("start-up");
         Assert.NotNull(span);
@@ -54,19 +52,13 @@ public sealed class TelemetryTests
         // Other tests run at the same time in other elections of this process: only this node's own counts.
         const string node = "telemetry-node";
         var measured = new ConcurrentDictionary<string, string>();
-        var spans = new ConcurrentBag<string>();
+        var all = new ConcurrentBag<Activity>();
         using var meters = Metrics.Listen((name, _, tags) =>
         {
             if (tags.GetValueOrDefault("election.node.id") is node)
                 measured[name] = $"{tags["election.name"]} {tags["election.store"]} {node}";
         });
-        using var activities = new ActivityListener
-        {
-            ShouldListenTo = source => source.Name == ElectionTelemetry.Name,
-            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
-            ActivityStopped = a => { if (a.GetTagItem("election.node.id") is node) spans.Add(a.DisplayName); },
-        };
-        ActivitySource.AddActivityListener(activities);
+        using var activities = Spans.Listen(all.Add, ElectionTelemetry.Name);
 
         var (candidate, _) = await new Nodes(world).LeaderAsync(node);
         await world.PassAsync(TimeSpan.FromSeconds(10));
@@ -84,24 +76,17 @@ public sealed class TelemetryTests
         }
 
         Assert.Equal("jobs memory telemetry-node", measured["election.term"]);
-        Assert.Superset(new HashSet<string> { "campaign", "renew", "hand-over" }, spans.ToHashSet());
+        Assert.Superset(new HashSet<string> { "campaign", "renew", "hand-over" }, all.Where(s => s.GetTagItem("election.node.id") is node).Select(s => s.DisplayName).ToHashSet());
     });
 
     [Fact]
     public void A_failover_is_one_trace_from_the_hand_over_to_the_first_job() => SimulatedWorld.Run(async world =>
     {
-        var spans = new ConcurrentBag<Activity>();
-        using var activities = new ActivityListener
-        {
-            ShouldListenTo = source => source.Name == ElectionTelemetry.Name,
-            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
-            ActivityStopped = a => { if (a.GetTagItem("election.node.id") is "trace-1" or "trace-2") spans.Add(a); },
-        };
-        ActivitySource.AddActivityListener(activities);
+        var all = new ConcurrentBag<Activity>();
+        using var activities = Spans.Listen(all.Add, ElectionTelemetry.Name);
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("trace-1");
-        var (second, _) = nodes.New("trace-2");
-        await second.StartAsync();
+        var (second, _) = await nodes.StartAsync("trace-2");
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await first.ResignAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
@@ -109,13 +94,12 @@ public sealed class TelemetryTests
         foreach (var job in new[] { "first", "second" })
             second.Telemetry.StartJob(job, second.Leadership!.Token)!.Dispose();
 
+        var spans = all.Where(s => s.GetTagItem("election.node.id") is "trace-1" or "trace-2").ToList();
         var trace = Assert.Single(spans, s => s.DisplayName == "hand-over").TraceId;
         Assert.Equal(
             ["campaign of trace-2", "hand-over of trace-1", "job first of trace-2"],
             spans.Where(s => s.TraceId == trace).Select(s => $"{s.DisplayName} of {s.GetTagItem("election.node.id")}").Order());
         Assert.All(spans.Where(s => s.TraceId == trace), s => Assert.Equal(default, s.ParentSpanId));
-        await second.StopAsync();
-        await first.StopAsync();
     });
 
     /// <summary>Whoever sums up the nodes has to get what is true of the election.</summary>
@@ -130,8 +114,7 @@ public sealed class TelemetryTests
         });
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("sum-1");
-        var (second, _) = nodes.New("sum-2");
-        await second.StartAsync();
+        var (second, _) = await nodes.StartAsync("sum-2");
         await world.PassAsync(TimeSpan.FromSeconds(30));
         await first.ResignAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
@@ -142,21 +125,6 @@ public sealed class TelemetryTests
         Assert.Equal(second.Leadership!.Token, measured["election.term"]);
         Assert.Equal(1, measured["election.is_leader"]);
         Assert.InRange(measured["election.led"], 59, 61);
-        await second.StopAsync();
-        await first.StopAsync();
-    });
-
-    [Fact]
-    public void The_log_says_why_a_term_ended_in_the_word_of_metrics_and_event_lines() => SimulatedWorld.Run(async world =>
-    {
-        await using var store = new InProcessStore(world.Clock);
-        using var log = new KeptLog();
-        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = Nodes.Lease };
-        var candidate = new Candidate("jobs", store, options, log, world.Clock, world.Threads, new Random(1));
-        var term = (await candidate.UntilLeadingAsync()).Token;
-        await candidate.ResignAsync();
-        await candidate.StopAsync();
-        Assert.Contains($"node-1 lost leadership of election 'jobs', term {term}: resigned", log.Lines);
     });
 
     [Fact]
@@ -191,13 +159,11 @@ public sealed class TelemetryTests
                 measured[name] = values = [];
             values.Add(value);
         });
-        await using var store = new InProcessStore(world.Clock);
-        var candidates = new List<Candidate>();
+        var store = new Nodes(world).Store;
         foreach (var election in new[] { "many-1", "many-2", "many-3" })
         {
             var options = new ElectionOptions { NodeId = node, LeaseDuration = Nodes.Lease, ElectionAttributes = false };
-            candidates.Add(new Candidate(election, store, options, null, world.Clock, world.Threads, new Random(1)));
-            await candidates[^1].UntilLeadingAsync();
+            await world.NewCandidate(election, store, options, null, new Random(1)).UntilLeadingAsync();
         }
 
         await world.PassAsync(TimeSpan.FromSeconds(4));
@@ -207,7 +173,5 @@ public sealed class TelemetryTests
         Assert.Single(measured["election.term"]);
         Assert.InRange(Assert.Single(measured["election.lease.remaining"]), 1, 10);
         Assert.Contains("election.renewal.duration", measured.Keys);
-        foreach (var candidate in candidates)
-            await candidate.StopAsync();
     });
 }

@@ -1,5 +1,6 @@
 using AspireElection.History;
 using AspireElection.Jobs;
+using AspireElection.Tests.Jobs;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -30,7 +31,6 @@ public sealed class TransitionTests
         Assert.Equal(["drain", "release", "grant", "first job"], passed.Steps.Select(s => s.Name));
         Assert.Equal(300, passed.Steps[0].Ms);
         Assert.InRange(passed.LeaderlessMs!.Value, 0, 5);
-        await second.Candidate.StopAsync();
     });
 
     [Theory]
@@ -52,8 +52,6 @@ public sealed class TransitionTests
 
         var (_, passed) = await TwoAsync(nodes);
         Assert.Equal((reason, "node-1"), (passed.Reason, passed.PreviousNode));
-        await second.Candidate.StopAsync();
-        await first.Candidate.StopAsync();
     });
 
     [Fact]
@@ -79,9 +77,6 @@ public sealed class TransitionTests
         Assert.Equal(Nodes.Trust.TotalMilliseconds, passed.Steps[0].Ms, 1.0);
         Assert.InRange(passed.LeaderlessMs!.Value, 1000, 1100);
         Assert.True(passed.IsAtLeast);
-        first.Way.Away = null;
-        await second.Candidate.StopAsync();
-        await first.Candidate.StopAsync();
     });
 
     [Fact]
@@ -104,9 +99,6 @@ public sealed class TransitionTests
         Assert.Matches(
             $@"^node-2 fell silent; node-1 leads election 'jobs' now, with term {first.Candidate.Leadership!.Token}\. Nobody led for 1\.[0-9]+ to 1[0-9]\.[0-9]+ s$",
             Assert.Single(log.Lines));
-        second.Way.Away = null;
-        await first.Candidate.StopAsync();
-        await second.Candidate.StopAsync();
     });
 
     [Theory]
@@ -140,9 +132,6 @@ public sealed class TransitionTests
         Assert.Equal(("expired", "node-1", before.Token), (passed.Reason, passed.PreviousNode, passed.PreviousTerm));
         Assert.Equal((passed.At - before.EndedAt!.Value).TotalMilliseconds, passed.LeaderlessMs!.Value, 10.0);
         Assert.InRange(passed.LeaderlessMs.Value, 5000, 40_000);
-        first.Way.Away = null;
-        await second.Candidate.StopAsync();
-        await first.Candidate.StopAsync();
     });
 
     [Fact]
@@ -161,7 +150,6 @@ public sealed class TransitionTests
         var (_, passed) = await TwoAsync(nodes);
         Assert.Equal(("stopped", before.Token, "node-1"), (passed.Reason, passed.PreviousTerm, passed.PreviousNode));
         Assert.InRange(passed.LeaderlessMs!.Value, 180_000, 180_010);
-        await second.Candidate.StopAsync();
     });
 
     [Fact]
@@ -179,9 +167,6 @@ public sealed class TransitionTests
 
         var (_, passed) = await TwoAsync(nodes);
         Assert.Equal(("expired", before.Token, "node-1", null), (passed.Reason, passed.PreviousTerm, passed.PreviousNode, passed.LeaderlessMs));
-        first.Way.Away = null;
-        await second.Candidate.StopAsync();
-        await first.Candidate.StopAsync();
     });
 
     [Fact]
@@ -201,8 +186,6 @@ public sealed class TransitionTests
         // Its own beginning could not be written, nor its farewell; the seat was seen to be given back.
         var passed = Assert.Single(await ReadAsync(nodes));
         Assert.Equal(("released", held.Token, "node-1"), (passed.Reason, passed.PreviousTerm, passed.PreviousNode));
-        await second.Candidate.StopAsync();
-        await first.Candidate.StopAsync();
     });
 
     [Fact]
@@ -222,7 +205,6 @@ public sealed class TransitionTests
         first.Way.Away = null;
         await world.PassAsync(TimeSpan.FromSeconds(5));
         Assert.Equal("node-1", Assert.Single(await ReadAsync(nodes)).Node);
-        await first.Candidate.StopAsync();
     });
 
     [Fact]
@@ -260,32 +242,16 @@ public sealed class TransitionTests
     {
         var (candidate, way) = nodes.New(nodeId, o => o.WhileLeading.Add(async held =>
         {
-            await UntilAsync(held.Resigning);
+            await SimulatedWorld.CancelledAsync(held.Resigning);
             await world.PassAsync(drain);
         }));
         var times = LeadershipTimes.From(new ElectionOptions { LeaseDuration = Nodes.Lease });
         ILedger ledger = hangs ? new HangingLedger() : way;
         var recorder = new TransitionRecorder(ledger, times, world.Clock, world.Threads, new SemaphoreSlim(8), log ?? NullLogger.Instance) { TellsOfJobs = true };
         candidate.AddWork(recorder.BeginAsync);
-        var job = new JobRun(new Job(), way, candidate.Telemetry, world.Clock, world.Threads, NullLogger.Instance);
+        var job = new JobRun(JobNodes.Every("cache-warming", 1, () => { }), way, candidate.Telemetry, world.Clock, world.Threads, NullLogger.Instance);
         candidate.AddWork(new LeaderJobs([job], way, world.Clock, Soon, NullLogger.Instance) { Begins = recorder.JobsBegin }.RunAsync);
         return (candidate, way);
-    }
-
-    private static async Task UntilAsync(CancellationToken token)
-    {
-        var fired = new TaskCompletionSource();
-        await using var registration = token.Register(() => fired.TrySetResult());
-        await fired.Task;
-    }
-
-    private sealed class Job : ILeaderJob
-    {
-        public string Name => "cache-warming";
-
-        public JobSchedule Schedule { get; } = JobSchedule.Every(TimeSpan.FromSeconds(1));
-
-        public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) => Task.FromResult(JobOutcome.Done);
     }
 
     /// <summary>Answers nothing, whatever its token says.</summary>

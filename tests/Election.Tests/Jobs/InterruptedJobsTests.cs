@@ -1,4 +1,3 @@
-using AspireElection.Jobs;
 using AspireElection.Tests.Simulation;
 using static AspireElection.Tests.Jobs.JobNodes;
 
@@ -15,13 +14,7 @@ public sealed class InterruptedJobsTests
     public void An_interrupted_run_is_made_up_for_by_the_next_leader_at_once(bool killed) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var begins = new List<long>();
-        var job = Every("job", 3600, async (_, stopping) =>
-        {
-            begins.Add(world.Clock.Now);
-            await Task.Delay(TimeSpan.FromMinutes(1), world.Clock, stopping);
-            return JobOutcome.Done;
-        });
+        var job = Every("job", 3600, nodes.Lasting(TimeSpan.FromMinutes(1)));
         var (first, way) = nodes.NewWithWay("node-1", world.Clock, job);
         var second = nodes.New("node-2", job);
         await first.UntilLeadingAsync();
@@ -34,14 +27,13 @@ public sealed class InterruptedJobsTests
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMinutes(1), "the second leads");
         var leads = world.Clock.Now;
         await world.PassAsync(TimeSpan.FromSeconds(1));
-        Assert.Equal(2, begins.Count);
-        Assert.InRange(TimeSpan.FromTicks(begins[1] - leads).TotalSeconds, -0.1, 1);
+        Assert.Equal(2, nodes.Begins.Count);
+        Assert.InRange(nodes.Begins[1] - TimeSpan.FromTicks(leads).TotalSeconds, -0.1, 1);
         await world.PassAsync(TimeSpan.FromMinutes(10));
         var state = await nodes.StateAsync();
         Assert.Equal((1L, 0, "waiting"), (state.Runs, state.Interrupted, state.State));
         Assert.Equal([("interrupted", "node-1"), ("done", "node-2")], state.LastRuns.Select(r => (r.Outcome, r.Node)));
-        Assert.Equal(2, begins.Count);
-        await second.StopAsync();
+        Assert.Equal(2, nodes.Begins.Count);
     }, Hour);
 
     /// <summary>What a worker of the first release writes of a run: it knows neither interrupted runs nor their log, and leaves them out.</summary>
@@ -63,11 +55,7 @@ public sealed class InterruptedJobsTests
         await old.StopAsync();
 
         DateTimeOffset? begun = null;
-        var node = nodes.New("new", Every("job", 3600, (_, _) =>
-        {
-            begun = world.Clock.GetUtcNow();
-            return Task.FromResult(JobOutcome.Done);
-        }));
+        var node = nodes.New("new", Every("job", 3600, () => begun = world.Clock.GetUtcNow()));
         var led = (await node.UntilLeadingAsync()).Since;
         await world.UntilAsync(() => begun is not null, Hour, "it runs");
         Assert.InRange((begun!.Value - led).TotalSeconds, waits - 1, waits + 1);
@@ -75,26 +63,19 @@ public sealed class InterruptedJobsTests
         var state = await nodes.StateAsync();
         Assert.Equal(8, state.Runs);
         Assert.Equal(left == "running" ? ["new", "old", "new"] : ["new", "new"], state.LastRuns.Select(r => r.Node));
-        await node.StopAsync();
     }, Hour * 2);
 
     [Fact]
     public void After_three_interrupted_runs_it_waits_as_if_it_had_failed() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var begins = new List<long>();
-        var job = Every("job", 3600, async (_, stopping) =>
-        {
-            begins.Add(world.Clock.Now);
-            await Task.Delay(Hour, world.Clock, stopping);
-            return JobOutcome.Done;
-        });
+        var job = Every("job", 3600, nodes.Lasting(Hour));
         var waits = new List<double>();
         for (var i = 1; i <= 6; i++)
         {
             var node = nodes.New($"node-{i}", job);
             var led = (await node.UntilLeadingAsync()).Since;
-            await world.UntilAsync(() => begins.Count == i, TimeSpan.FromMinutes(1), $"run {i}");
+            await world.UntilAsync(() => nodes.Begins.Count == i, TimeSpan.FromMinutes(1), $"run {i}");
             waits.Add(Math.Round((world.Clock.GetUtcNow() - led).TotalSeconds));
             await node.StopAsync();
         }
@@ -116,7 +97,6 @@ public sealed class InterruptedJobsTests
         await world.PassAsync(TimeSpan.FromSeconds(2));
         Assert.Equal(("done", 1L), (await nodes.StateAsync()) is var state ? (state.State, state.Runs) : default);
         Assert.True(node.IsLeader);
-        await node.StopAsync();
     });
 
     [Fact]
@@ -124,7 +104,7 @@ public sealed class InterruptedJobsTests
     {
         var nodes = new JobNodes(world);
         var runs = 0;
-        var (node, way) = nodes.NewWithWay("node-1", world.Clock, Every("job", 1, (_, _) => Task.FromResult(++runs > 0 ? JobOutcome.Done : null!)));
+        var (node, way) = nodes.NewWithWay("node-1", world.Clock, Every("job", 1, () => runs++));
         await node.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromSeconds(3.5));
         way.Away = new StoreUnavailableException("away");
@@ -133,6 +113,5 @@ public sealed class InterruptedJobsTests
         await world.PassAsync(TimeSpan.FromSeconds(2));
         Assert.Equal(10, runs);
         Assert.Equal(10, (await nodes.StateAsync()).Runs);
-        await node.StopAsync();
     });
 }

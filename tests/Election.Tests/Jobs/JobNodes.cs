@@ -9,7 +9,17 @@ internal sealed class JobNodes(SimulatedWorld world)
 {
     public Nodes Nodes { get; } = new(world);
 
+    /// <summary>When runs began, in seconds of the world.</summary>
+    public List<double> Begins { get; } = [];
+
     public Candidate New(string nodeId, params ILeaderJob[] jobs) => NewWithWay(nodeId, world.Clock, jobs).Candidate;
+
+    public async Task<Candidate> LeaderAsync(string nodeId, params ILeaderJob[] jobs)
+    {
+        var node = New(nodeId, jobs);
+        await node.UntilLeadingAsync();
+        return node;
+    }
 
     /// <param name="nodeId">The node.</param>
     /// <param name="clock">That of its jobs.</param>
@@ -31,6 +41,19 @@ internal sealed class JobNodes(SimulatedWorld world)
         run(context);
         return Task.FromResult(JobOutcome.Done);
     });
+
+    public static TestJob Every(string name, int seconds, Action run) =>
+        Once(name, _ => run()) with { Schedule = JobSchedule.Every(TimeSpan.FromSeconds(seconds)) };
+
+    /// <summary>A run that takes this long, unless it is told to stop.</summary>
+    public Func<JobContext, CancellationToken, Task<JobOutcome>> Lasting(TimeSpan duration) => async (_, stopping) =>
+    {
+        NoteBegin();
+        await Task.Delay(duration, world.Clock, stopping);
+        return JobOutcome.Done;
+    };
+
+    public void NoteBegin() => Begins.Add(TimeSpan.FromTicks(world.Clock.Now).TotalSeconds);
 
     public static TestJob Every(string name, int seconds, Func<JobContext, CancellationToken, Task<JobOutcome>> run) =>
         new(name, JobSchedule.Every(TimeSpan.FromSeconds(seconds)), run);

@@ -14,51 +14,22 @@ public sealed class JobTimesTests
     {
         var nodes = new JobNodes(world);
         var runs = 0;
-        var (node, _) = nodes.NewWithWay("node-1", new LateClock(world.Clock), Every("job", 1, (_, _) =>
-        {
-            runs++;
-            return Task.FromResult(JobOutcome.Done);
-        }));
+        var (node, _) = nodes.NewWithWay("node-1", new LateClock(world.Clock), Every("job", 1, () => runs++));
         await node.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromSeconds(3599.5));
         Assert.Equal(3600, runs);
-        await node.StopAsync();
     }, Day);
 
     [Fact]
-    public void A_failed_run_is_not_tried_again_past_its_next_due_time() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var begins = new List<double>();
-        var start = world.Clock.Now;
-        var node = nodes.New("node-1", Every("job", 10, (_, _) =>
-        {
-            begins.Add(Math.Round(TimeSpan.FromTicks(world.Clock.Now - start).TotalSeconds));
-            throw new InvalidOperationException("no");
-        }));
-        await node.UntilLeadingAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(19));
-        Assert.Equal([0, 1, 3, 7, 10, 11, 13, 17], begins);
-        await node.StopAsync();
-    });
+    public void A_failed_run_is_not_tried_again_past_its_next_due_time() =>
+        FailsAt([0, 1, 3, 7, 10, 11, 13, 17], period: 10, JobRetry.Default, within: TimeSpan.FromSeconds(19));
 
     [Fact]
-    public void A_job_may_say_how_often_and_after_which_pauses_it_is_tried_again() => SimulatedWorld.Run(async world =>
+    public void A_job_may_say_how_often_and_after_which_pauses_it_is_tried_again()
     {
-        var nodes = new JobNodes(world);
-        var begins = new List<double>();
-        var start = world.Clock.Now;
-        var node = nodes.New("node-1", Every("job", 3600, (_, _) =>
-        {
-            begins.Add(Math.Round(TimeSpan.FromTicks(world.Clock.Now - start).TotalSeconds));
-            throw new InvalidOperationException("no");
-        }) with
-        { Retry = new JobRetry { FirstPause = TimeSpan.FromSeconds(10), LongestPause = TimeSpan.FromSeconds(30), MostTimes = 4 } });
-        await node.UntilLeadingAsync();
-        await world.PassAsync(TimeSpan.FromMinutes(59));
-        Assert.Equal([0, 10, 30, 60, 90], begins);
-        await node.StopAsync();
-    }, TimeSpan.FromHours(2));
+        var retry = new JobRetry { FirstPause = TimeSpan.FromSeconds(10), LongestPause = TimeSpan.FromSeconds(30), MostTimes = 4 };
+        FailsAt([0, 10, 30, 60, 90], period: 3600, retry, within: TimeSpan.FromMinutes(59));
+    }
 
     [Fact]
     public void A_policy_that_cannot_be_is_refused()
@@ -73,32 +44,19 @@ public sealed class JobTimesTests
     public void A_run_that_takes_too_long_has_failed() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var node = nodes.New("node-1", Every("job", 60, async (_, stopping) =>
-        {
-            await Task.Delay(Day, world.Clock, stopping);
-            return JobOutcome.Done;
-        }) with
-        { Retry = new JobRetry { TimeLimit = TimeSpan.FromSeconds(5), MostTimes = 1 } });
-        await node.UntilLeadingAsync();
+        var retry = new JobRetry { TimeLimit = TimeSpan.FromSeconds(5), MostTimes = 1 };
+        await nodes.LeaderAsync("node-1", Every("job", 60, nodes.Lasting(Day)) with { Retry = retry });
         await world.PassAsync(TimeSpan.FromSeconds(30));
         var state = await nodes.StateAsync();
         Assert.Equal(("failed", "it did not end within 5 s, its time limit", 2L), (state.State, state.LastError, state.Runs));
-        await node.StopAsync();
     }, Day);
 
     [Fact]
     public void A_job_that_is_asked_for_runs_at_once_and_keeps_its_schedule() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var begins = new List<double>();
-        var start = world.Clock.Now;
         var once = 0;
-        var job = Every("job", 60, (_, _) =>
-        {
-            begins.Add(Math.Round(TimeSpan.FromTicks(world.Clock.Now - start).TotalSeconds));
-            return Task.FromResult(JobOutcome.Done);
-        });
-        var node = nodes.New("node-1", job, Once("once", _ => once++));
+        var node = nodes.New("node-1", Every("job", 60, nodes.NoteBegin), Once("once", _ => once++));
         Assert.False(node.TryRunJob("job"));
         await node.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromSeconds(20));
@@ -106,7 +64,7 @@ public sealed class JobTimesTests
         Assert.True(node.TryRunJob("once"));
         Assert.False(node.TryRunJob("another"));
         await world.PassAsync(TimeSpan.FromSeconds(60));
-        Assert.Equal([0, 20, 60], begins);
+        Assert.Equal([0, 20, 60], nodes.Begins.Select(at => Math.Round(at)));
         Assert.Equal(2, once);
         await node.StopAsync();
         Assert.False(node.TryRunJob("job"));
@@ -116,12 +74,11 @@ public sealed class JobTimesTests
     public void A_leader_that_is_told_to_stop_promises_no_run() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var node = nodes.New("node-1", Every("job", 60, async (_, stopping) =>
+        var node = await nodes.LeaderAsync("node-1", Every("job", 60, async (_, stopping) =>
         {
             await Task.Delay(TimeSpan.FromSeconds(1), world.Clock, CancellationToken.None);
             return JobOutcome.Done;
         }));
-        await node.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromSeconds(0.1));
         Assert.True(node.TryRunJob("job"));
         var resigned = node.ResignAsync();
@@ -130,7 +87,6 @@ public sealed class JobTimesTests
         Assert.True(node.IsLeader);
         Assert.False(node.TryRunJob("job"));
         Assert.True(await resigned);
-        await node.StopAsync();
     });
 
     [Theory]
@@ -165,21 +121,31 @@ public sealed class JobTimesTests
             begins.Add(world.Clock.GetUtcNow());
             return Task.FromResult(JobOutcome.Done);
         });
-        var first = nodes.New("node-1", job);
-        await first.UntilLeadingAsync();
+        var first = await nodes.LeaderAsync("node-1", job);
         await world.PassAsync(TimeSpan.FromMinutes(1));
         Assert.Empty(begins);
         await first.StopAsync();
         await world.PassAsync(Day * 3);
-        var second = nodes.New("node-2", job);
-        await second.UntilLeadingAsync();
+        await nodes.LeaderAsync("node-2", job);
         var back = world.Clock.GetUtcNow();
         await world.PassAsync(Day * 1.99);
         Assert.Equal(3, begins.Count);
         Assert.InRange(begins[0] - back, TimeSpan.Zero, TimeSpan.FromSeconds(1));
         Assert.All(begins.Skip(1), b => Assert.InRange(b.TimeOfDay, TimeSpan.FromHours(2), TimeSpan.FromHours(2) + TimeSpan.FromSeconds(1)));
-        await second.StopAsync();
     }, Day * 10);
+
+    private static void FailsAt(double[] seconds, int period, JobRetry retry, TimeSpan within) => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var job = Every("job", period, () =>
+        {
+            nodes.NoteBegin();
+            throw new InvalidOperationException("no");
+        });
+        await nodes.LeaderAsync("node-1", job with { Retry = retry });
+        await world.PassAsync(within);
+        Assert.Equal(seconds, nodes.Begins.Select(at => Math.Round(at)));
+    }, Day);
 
     private static DateTimeOffset Time(string text) => DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
 

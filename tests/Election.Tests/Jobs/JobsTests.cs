@@ -13,9 +13,8 @@ public sealed class JobsTests
     {
         var nodes = new JobNodes(world);
         var runs = new List<string>();
-        var first = nodes.New("node-1", Once("migrations", context => runs.Add(context.Term.Candidate.NodeId)));
+        var first = await nodes.LeaderAsync("node-1", Once("migrations", context => runs.Add(context.Term.Candidate.NodeId)));
         var second = nodes.New("node-2", Once("migrations", context => runs.Add(context.Term.Candidate.NodeId)));
-        await first.UntilLeadingAsync();
         await second.StartAsync();
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await first.StopAsync();
@@ -24,7 +23,6 @@ public sealed class JobsTests
         Assert.Equal(["node-1"], runs);
         var state = Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default));
         Assert.Equal(("done", 1L, "node-1"), (state.State, state.Runs, state.LastNode));
-        await second.StopAsync();
     });
 
     [Fact]
@@ -32,13 +30,12 @@ public sealed class JobsTests
     {
         var nodes = new JobNodes(world);
         var tries = new List<long>();
-        var node = nodes.New("node-1", Once("migrations", _ =>
+        await nodes.LeaderAsync("node-1", Once("migrations", _ =>
         {
             tries.Add(world.Clock.Now);
             if (tries.Count <= 4)
                 throw new InvalidOperationException("relation\n\"products\" exists");
         }));
-        await node.UntilLeadingAsync();
         await world.UntilAsync(() => tries.Count == 4, TimeSpan.FromSeconds(10), "it is tried again");
         var failed = await nodes.StateAsync("migrations");
         Assert.Equal(("failed", "relation \"products\" exists"), (failed.State, failed.LastError));
@@ -46,7 +43,6 @@ public sealed class JobsTests
         Assert.Equal([1, 2, 4, 8], tries.Zip(tries.Skip(1)).Select(t => Math.Round(TimeSpan.FromTicks(t.Second - t.First).TotalSeconds)));
         var done = await nodes.StateAsync("migrations");
         Assert.Equal(("done", null, 5L), (done.State, done.LastError, done.Runs));
-        await node.StopAsync();
     });
 
     [Fact]
@@ -60,39 +56,28 @@ public sealed class JobsTests
                 throw new InvalidOperationException("no");
         }) with
         { Retry = JobRetry.Never };
-        var first = nodes.New("node-1", job);
+        var first = await nodes.LeaderAsync("node-1", job);
         var second = nodes.New("node-2", job);
-        await first.UntilLeadingAsync();
         await second.StartAsync();
         await world.PassAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(1, tries);
         await first.StopAsync();
         await world.UntilAsync(() => tries == 2, TimeSpan.FromSeconds(5), "the next leader tries again");
-        await second.StopAsync();
     });
 
     [Fact]
     public void A_period_is_kept_over_a_change_of_the_leader() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var runs = new List<long>();
-        var first = nodes.New("node-1", Every("cache-warming", 60, (_, _) => Run()));
-        var second = nodes.New("node-2", Every("cache-warming", 60, (_, _) => Run()));
-        await first.UntilLeadingAsync();
+        var first = await nodes.LeaderAsync("node-1", Every("cache-warming", 60, nodes.NoteBegin));
+        var second = nodes.New("node-2", Every("cache-warming", 60, nodes.NoteBegin));
         await second.StartAsync();
         await world.PassAsync(TimeSpan.FromSeconds(90));
-        Assert.Equal(2, runs.Count);
+        Assert.Equal(2, nodes.Begins.Count);
         await first.StopAsync();
         await world.PassAsync(TimeSpan.FromSeconds(60));
-        Assert.Equal(3, runs.Count);
-        Assert.InRange(TimeSpan.FromTicks(runs[2] - runs[1]), TimeSpan.FromSeconds(60), TimeSpan.FromSeconds(61));
-        await second.StopAsync();
-
-        Task<JobOutcome> Run()
-        {
-            runs.Add(world.Clock.Now);
-            return Task.FromResult(JobOutcome.Done);
-        }
+        Assert.Equal(3, nodes.Begins.Count);
+        Assert.InRange(nodes.Begins[2] - nodes.Begins[1], 60, 61);
     });
 
     [Fact]
@@ -103,22 +88,18 @@ public sealed class JobsTests
         var (writer, _) = await nodes.Nodes.LeaderAsync("node-0");
         await nodes.Nodes.Store.WriteAsync(writer.Leadership!.Term, JobState.KeyPrefix + "migrations", "{ no state", default);
         await writer.StopAsync();
-        var node = nodes.New("node-1", Once("migrations", _ => ran = true));
-        await node.UntilLeadingAsync();
+        await nodes.LeaderAsync("node-1", Once("migrations", _ => ran = true));
         await world.UntilAsync(() => ran, TimeSpan.FromSeconds(1), "the job runs");
-        await node.StopAsync();
     });
 
     [Fact]
     public void A_job_that_can_do_nothing_says_why_and_does_not_count_as_a_run() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var node = nodes.New("node-1", new TestJob("migrations", JobSchedule.Once("1"), (_, _) => Task.FromResult(JobOutcome.Skipped("no database"))));
-        await node.UntilLeadingAsync();
+        await nodes.LeaderAsync("node-1", new TestJob("migrations", JobSchedule.Once("1"), (_, _) => Task.FromResult(JobOutcome.Skipped("no database"))));
         await world.PassAsync(TimeSpan.FromSeconds(1));
         var state = Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default));
         Assert.Equal(("skipped: no database", 0L), (state.State, state.Runs));
-        await node.StopAsync();
     });
 
     [Fact]
@@ -126,7 +107,7 @@ public sealed class JobsTests
     {
         var nodes = new JobNodes(world);
         var told = false;
-        var node = nodes.New("node-1", Every("cache-warming", 60, async (context, stopping) =>
+        var node = await nodes.LeaderAsync("node-1", Every("cache-warming", 60, async (context, stopping) =>
         {
             try
             {
@@ -140,7 +121,6 @@ public sealed class JobsTests
 
             return JobOutcome.Done;
         }));
-        await node.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await node.StopAsync();
         Assert.True(told);
@@ -152,7 +132,7 @@ public sealed class JobsTests
     {
         var nodes = new JobNodes(world);
         var run = 0;
-        var node = nodes.New(
+        await nodes.LeaderAsync(
             "node-1",
             Once("migrations", _ => { }),
             Every("cache-warming", 60, async (_, stopping) =>
@@ -161,7 +141,6 @@ public sealed class JobsTests
                 return run % 7 == 0 ? throw new InvalidOperationException(new string('x', JobState.LongestError * 2)) : JobOutcome.Done;
             }) with
             { Retry = JobRetry.Never });
-        await node.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromMinutes(20.5));
         var all = await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default);
         var (warming, migrations) = (all[0], all[1]);
@@ -171,17 +150,7 @@ public sealed class JobsTests
         Assert.Equal(JobState.LongestError, warming.LastError!.Length);
         Assert.Single(migrations.DurationsMs);
         Assert.Null(migrations.NextRun);
-        await node.StopAsync();
     }, TimeSpan.FromHours(1));
-
-    [Fact]
-    public void A_state_of_an_earlier_version_is_read()
-    {
-        var old = JobState.FromJson("""{"job":"migrations","schedule":"once","state":"done","lastRun":"2026-01-01T00:00:00+00:00","lastTerm":7,"runs":3}""");
-        Assert.Equal((3, null, null), (old!.Runs, old.NextRun, old.LastDurationMs));
-        Assert.Empty(old.DurationsMs);
-        Assert.Empty(JobState.FromJson("""{"job":"migrations","schedule":"once","durationsMs":null}""")!.DurationsMs);
-    }
 
     [Theory]
     [InlineData("""{"job":"a","schedule":"once"}""", "waiting")]
@@ -195,18 +164,8 @@ public sealed class JobsTests
     {
         var read = JobState.FromJson(json);
         Assert.Equal((state, null, null), (read?.State, read?.LastRun, read?.NextRun));
+        Assert.True(read is null or { DurationsMs.Count: 0, LastDurationMs: null });
     }
-
-    [Fact]
-    public void A_state_is_that_of_the_job_under_whose_name_it_stands() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new Nodes(world);
-        var (writer, _) = await nodes.LeaderAsync("node-1");
-        foreach (var name in (string[])["a", "b"])
-            await nodes.Store.WriteAsync(writer.Leadership!.Term, JobState.KeyPrefix + name, """{"job":"a","schedule":"once"}""", default);
-        Assert.Equal(["a", "b"], (await JobState.ReadAllAsync(nodes.Store, Nodes.Election, default)).Select(s => s.Job));
-        await writer.StopAsync();
-    });
 
     [Fact]
     public void A_job_does_not_begin_when_the_term_ended_while_its_state_was_written() => SimulatedWorld.Run(async world =>
@@ -222,8 +181,6 @@ public sealed class JobsTests
         await world.PassAsync(Nodes.Lease);
         Assert.False(candidate.IsLeader);
         Assert.False(ran);
-        way.Away = null;
-        await candidate.StopAsync();
     });
 
     [Theory]

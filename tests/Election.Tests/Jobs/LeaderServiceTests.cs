@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
-using AspireElection.Telemetry;
+using AspireElection.Tests.Core;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -50,20 +49,11 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     {
         const string Node = "node-of-metrics";
         var running = 0L;
-        using var meters = new MeterListener
+        using var meters = Metrics.Listen((name, more, tags) =>
         {
-            InstrumentPublished = (instrument, listener) =>
-            {
-                if (instrument is { Name: "election.job.running", Meter.Name: ElectionTelemetry.Name })
-                    listener.EnableMeasurementEvents(instrument);
-            },
-        };
-        meters.SetMeasurementEventCallback<long>((_, more, tags, _) =>
-        {
-            if (tags.Contains(new("election.node.id", Node)) && tags.Contains(new("election.job", "Consumer")))
-                Interlocked.Add(ref running, more);
+            if (name == "election.job.running" && tags["election.node.id"] is Node && tags["election.job"] is "Consumer")
+                Interlocked.Add(ref running, (long)more);
         });
-        meters.Start();
         using var host = await StartAsync(Node, election => election.AddLeaderService<Consumer>());
         await _journal.UntilAsync($"{Node} begins");
         Assert.Equal(1, Interlocked.Read(ref running));

@@ -44,9 +44,7 @@ public sealed partial class ReadmeTests
     [Fact]
     public Task The_one_of_the_readme_leads_does_its_work_and_ends_when_it_is_told() => RunAsync("README.md", 0, async running =>
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!running.Output.Any(line => Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")))
-            await Task.Delay(20, limit.Token);
+        await Wait.UntilAsync(() => running.Output.Any(line => Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")), "it works");
         running.Stop();
         Assert.Equal(0, await running.EndAsync());
     });

@@ -34,6 +34,8 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
 
     public string Kind => store.Kind;
 
+    public string Promise => store.Promise;
+
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         ThrowIfAway();

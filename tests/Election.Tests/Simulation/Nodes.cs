@@ -1,9 +1,10 @@
 using AspireElection.Stores.InProcess;
+using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Simulation;
 
 /// <summary>Candidates of one election in one simulated world, each with its own way to the same store.</summary>
-internal sealed class Nodes(SimulatedWorld world)
+internal sealed class Nodes(SimulatedWorld world, ILogger? log = null)
 {
     public const string Election = "jobs";
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
@@ -23,7 +24,14 @@ internal sealed class Nodes(SimulatedWorld world)
         var options = new ElectionOptions { NodeId = nodeId, LeaseDuration = Lease };
         configure?.Invoke(options);
         var way = new InterceptedStore(_store);
-        return (new Candidate(Election, way, options, null, world.Clock, world.Threads, _random), way);
+        return (world.NewCandidate(Election, way, options, log, _random), way);
+    }
+
+    public async Task<(Candidate Candidate, InterceptedStore Way)> StartAsync(string nodeId, Action<ElectionOptions>? configure = null)
+    {
+        var node = New(nodeId, configure);
+        await node.Candidate.StartAsync();
+        return node;
     }
 
     public async Task<(Candidate Candidate, InterceptedStore Way)> LeaderAsync(string nodeId, Action<ElectionOptions>? configure = null)

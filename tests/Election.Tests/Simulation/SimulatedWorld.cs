@@ -1,4 +1,5 @@
 using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Simulation;
 
@@ -9,6 +10,7 @@ namespace AspireElection.Tests.Simulation;
 internal sealed class SimulatedWorld : SynchronizationContext
 {
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
+    private readonly List<Candidate> _candidates = [];
 
     public SimulatedWorld() => Threads = new InlineThreads(this);
 
@@ -30,7 +32,7 @@ internal sealed class SimulatedWorld : SynchronizationContext
         SetSynchronizationContext(world);
         try
         {
-            var running = test(world);
+            var running = world.RunAndStopAsync(test);
             world.RunUntil(() => running.IsCompleted, limit ?? TimeSpan.FromMinutes(10));
             Assert.True(running.IsCompleted, "The test did not end within its simulated time.");
             running.GetAwaiter().GetResult();
@@ -44,6 +46,13 @@ internal sealed class SimulatedWorld : SynchronizationContext
     /// <summary>Waits in simulated time.</summary>
     public Task PassAsync(TimeSpan duration) => Task.Delay(duration, Clock);
 
+    /// <summary>A candidate of this world. It is stopped when the test ends, whatever faults are still on.</summary>
+    public Candidate NewCandidate(string election, IElectionStore store, ElectionOptions options, ILogger? log, Random random)
+    {
+        _candidates.Add(new Candidate(election, store, options, log, Clock, Threads, random));
+        return _candidates[^1];
+    }
+
     /// <summary>Waits in simulated time until the condition holds; fails after <paramref name="limit"/>.</summary>
     public async Task UntilAsync(Func<bool> condition, TimeSpan limit, string what)
     {
@@ -53,6 +62,21 @@ internal sealed class SimulatedWorld : SynchronizationContext
             Assert.True(Clock.Now < end, $"Not within {limit}: {what}");
             await Task.Delay(TimeSpan.FromMilliseconds(1), Clock);
         }
+    }
+
+    /// <summary>Ends when the token is cancelled.</summary>
+    public static Task CancelledAsync(CancellationToken token)
+    {
+        var source = new TaskCompletionSource();
+        token.Register(() => source.TrySetResult());
+        return source.Task;
+    }
+
+    private async Task RunAndStopAsync(Func<SimulatedWorld, Task> test)
+    {
+        await test(this);
+        foreach (var candidate in _candidates.OrderBy(c => c.IsLeader))
+            await candidate.StopAsync();
     }
 
     private void RunUntil(Func<bool> done, TimeSpan limit)

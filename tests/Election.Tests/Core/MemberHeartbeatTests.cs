@@ -3,7 +3,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Core;
 
 /// <summary>What the members are listed as: true soon after each change, and without a herd.</summary>
-public sealed class PresenceTests
+public sealed class MemberHeartbeatTests
 {
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(2);
 
@@ -13,9 +13,7 @@ public sealed class PresenceTests
         var nodes = new Nodes(world);
         var followers = new List<Candidate>();
         for (var number = 2; number <= 6; number++)
-            followers.Add(nodes.New($"node-{number}", o => o.Observer = number == 6).Candidate);
-        foreach (var follower in followers)
-            await follower.StartAsync();
+            followers.Add((await nodes.StartAsync($"node-{number}", o => o.Observer = number == 6)).Candidate);
         foreach (var follower in followers)
             await world.UntilAsync(() => follower.Members.Count > 0, Nodes.Lease * 2, "it is listed");
         await world.UntilAsync(() => followers.Exists(f => f.IsLeader), Nodes.Lease, "one leads");
@@ -47,7 +45,6 @@ public sealed class PresenceTests
         way.Away = null;
         await world.UntilAsync(() => node.IsLeader && node.Members.Count == 1, Nodes.Lease * 3, "it leads and is listed");
         Assert.Equal(node.Id, Assert.Single(node.LiveMembers).Id);
-        await node.StopAsync();
     });
 
     [Fact]
@@ -68,8 +65,6 @@ public sealed class PresenceTests
         Assert.Equal(5, (await nodes.Store.ListAsync(Nodes.Election, default)).Count(m => m.Role == Role.Candidate));
         await world.PassAsync(TimeSpan.FromSeconds(0.2) + RetryPeriod);
         await AreAsync(nodes, all, leader);
-        foreach (var node in all.OrderBy(n => n.IsLeader))
-            await node.StopAsync();
 
         async IAsyncEnumerable<Sighting> Late(IAsyncEnumerable<Sighting> sightings)
         {
@@ -93,14 +88,13 @@ public sealed class PresenceTests
         var before = beats.Count;
         await world.PassAsync(RetryPeriod);
         Assert.Equal(before, beats.Count);
-        await only.StopAsync();
     });
 
     [Fact]
     public void Who_stands_for_a_seat_that_nobody_holds_says_so_and_says_the_same_only_once_a_period() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
-        var (leader, way) = await nodes.LeaderAsync("node-1");
+        var (_, way) = await nodes.LeaderAsync("node-1");
         var (follower, own) = nodes.New("node-2");
         var beats = new List<(long At, Role Role)>();
         // It cannot be granted the seat: so it is seen to stand.
@@ -119,8 +113,6 @@ public sealed class PresenceTests
         await world.PassAsync(RetryPeriod);
         Assert.Equal(Role.Candidate, beats[^1].Role);
         Assert.Contains(await nodes.Store.ListAsync(Nodes.Election, default), m => m is { Id.NodeId: "node-2", Role: Role.Candidate });
-        await follower.StopAsync();
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -151,9 +143,6 @@ public sealed class PresenceTests
             Assert.InRange(own.Count, 3, 4);
             Assert.All(own.Zip(own.Skip(1)), pair => Assert.InRange(pair.Second - pair.First, Nodes.Lease.Ticks, long.MaxValue));
         }
-
-        foreach (var node in followers.Append(leader).OrderBy(n => n.IsLeader))
-            await node.StopAsync();
     });
 
     [Fact]
@@ -172,7 +161,6 @@ public sealed class PresenceTests
         await world.UntilAsync(() => !leader.IsLeader, Nodes.Lease * 2, "trust ends");
         await world.PassAsync(TimeSpan.FromMilliseconds(10));
         Assert.NotEqual(Role.Leader, Assert.Single(await nodes.Store.ListAsync(Nodes.Election, default)).Role);
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -187,7 +175,6 @@ public sealed class PresenceTests
         await world.PassAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(["node-1"], (await nodes.Store.ListAsync(Nodes.Election, default)).Select(m => m.Id.NodeId));
         Assert.Equal(["node-1"], leader.LiveMembers.Select(m => m.Id.NodeId));
-        await leader.StopAsync();
     });
 
     [Fact]
@@ -195,8 +182,7 @@ public sealed class PresenceTests
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
-        var (follower, _) = nodes.New("node-2");
-        await follower.StartAsync();
+        var (follower, _) = await nodes.StartAsync("node-2");
         await world.PassAsync(Nodes.Lease * 4.3);
         var diedAt = new Dictionary<string, long>();
         var (onLeaders, onFollowers) = (new Dictionary<string, TimeSpan>(), new Dictionary<string, TimeSpan>());
@@ -214,8 +200,6 @@ public sealed class PresenceTests
         Assert.All(onLeaders.Values, silence => Assert.InRange(silence, timeout, timeout + TimeSpan.FromMilliseconds(10)));
         Assert.All(onFollowers.Values, silence => Assert.InRange(silence, timeout, timeout + Nodes.Lease + TimeSpan.FromMilliseconds(10)));
         Assert.Equal(5, onFollowers.Count);
-        await leader.StopAsync();
-        await follower.StopAsync();
 
         bool Look()
         {
@@ -242,13 +226,11 @@ public sealed class PresenceTests
         var (beats, removals, byFollowers) = (0, 0, 0);
         way.OnHeartbeat = () => beats++;
         way.OnRemoveStale = () => removals++;
-        var followers = new List<Candidate>();
         for (var number = 2; number <= 5; number++)
         {
             var (follower, own) = nodes.New($"node-{number}");
             own.OnRemoveStale = () => byFollowers++;
             await follower.StartAsync();
-            followers.Add(follower);
         }
 
         await world.PassAsync(Nodes.Lease * 4);
@@ -269,8 +251,6 @@ public sealed class PresenceTests
         Assert.InRange(removals, 29, 31);
         Assert.InRange(beats, 29, 31);
         Assert.Equal(0, byFollowers);
-        foreach (var node in followers.Append(leader))
-            await node.StopAsync();
     }, limit: TimeSpan.FromMinutes(15));
 
     [Fact]
@@ -286,7 +266,6 @@ public sealed class PresenceTests
         Assert.InRange(beats, 9, 9 * 5);
         way.OnRemoveStale = null;
         await world.UntilAsync(() => leader.Members.Count == 1, Nodes.Lease * 1.1, "it is cleared");
-        await leader.StopAsync();
     });
 
     private static async Task AreAsync(Nodes nodes, List<Candidate> followers, Candidate leader)

@@ -1,0 +1,19 @@
+using System.Diagnostics;
+
+namespace AspireElection.Tests.Core;
+
+/// <summary>What this process traces: for other tests, too, which run at the same time.</summary>
+internal static class Spans
+{
+    public static ActivityListener Listen(Action<Activity> ended, params string[] sources)
+    {
+        var listener = new ActivityListener
+        {
+            ShouldListenTo = source => sources.Contains(source.Name),
+            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
+            ActivityStopped = ended,
+        };
+        ActivitySource.AddActivityListener(listener);
+        return listener;
+    }
+}
