@@ -16,8 +16,7 @@ public sealed class DrillTests : IDisposable
     [Fact]
     public async Task A_resign_by_an_operator_needs_the_token_and_the_leader()
     {
-        await using var first = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n1 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={Token}");
-        await first.LeadsAsync();
+        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir {_folder.Path} --node-id n1 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={Token}");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n2 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={Token}");
         const string Resign = "/election/leader-election-demo/resign";
         await Wait.UntilAsync(async () => (await first.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members");
@@ -56,8 +55,7 @@ public sealed class DrillTests : IDisposable
     {
         const string Election = "leader-election-demo";
         const string Pause = $"/election/{Election}/pause?for=1ms";
-        await using var worker = await WorkerInProcess.StartAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
-        await worker.LeadsAsync();
+        await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
         var node = $"n1#{(await worker.JsonAsync("/election"))[0].GetProperty("instanceId").GetString()}";
         Assert.Equal(HttpStatusCode.Accepted, await SendAsync(node, Token));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("n2#another", Token));
@@ -80,8 +78,7 @@ public sealed class DrillTests : IDisposable
     [Fact]
     public async Task Without_a_token_there_are_no_drills()
     {
-        await using var worker = await WorkerInProcess.StartAsync("--store memory --node-id n1");
-        await worker.LeadsAsync();
+        await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1");
         Assert.Equal(404, await worker.PostAsync("/election/leader-election-demo/resign", Token));
     }
 
@@ -112,8 +109,7 @@ public sealed class DrillTests : IDisposable
     [InlineData("?for=soon", 400)]
     public async Task A_drill_lasts_at_most_five_minutes(string query, int status)
     {
-        await using var worker = await WorkerInProcess.StartAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
-        await worker.LeadsAsync();
+        await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
         Assert.Equal(status, await worker.PostAsync($"{Drills}/pause{query}", Token));
     }
 

@@ -9,8 +9,7 @@ public sealed class HttpTests
     public async Task Election_and_page_tell_the_leader_and_the_members()
     {
         using var folder = new LockFolder();
-        await using var first = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n1 --lease-duration 1s --priority 3");
-        await first.LeadsAsync();
+        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} --node-id n1 --lease-duration 1s --priority 3");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n2 --lease-duration 1s --observer true");
         await Wait.UntilAsync(async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members");
         await Wait.UntilAsync(async () => (await second.GetAsync("/")).Text != "I am a follower and there is no leader", "a leader is seen");
@@ -50,8 +49,7 @@ public sealed class HttpTests
     public async Task Jobs_are_the_same_on_every_node_and_say_why_they_are_skipped()
     {
         using var folder = new LockFolder();
-        await using var first = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n1 --lease-duration 1s");
-        await first.LeadsAsync();
+        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} --node-id n1 --lease-duration 1s");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n2 --lease-duration 1s");
         await Wait.UntilAsync(async () => (await second.JsonAsync("/jobs"))[1].GetProperty("state").GetString() == "skipped: no database", "cache warming is skipped");
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 
 namespace AspireElection.Workers;
@@ -6,65 +5,46 @@ namespace AspireElection.Workers;
 /// <summary>What workers answer of their members while one of them is killed.</summary>
 public sealed class MembersTests
 {
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(3);
-
-    /// <summary>What a busy machine takes, and a heartbeat that was under way.</summary>
-    private static readonly TimeSpan Lateness = TimeSpan.FromSeconds(1);
 
     [Fact]
     public async Task A_killed_leader_is_never_a_second_one_and_goes_after_the_node_timeout()
     {
         using var folder = new LockFolder();
         using var http = new HttpClient();
-        var workers = new List<WorkerProcess>();
-        try
-        {
-            for (var number = 1; number <= 3; number++)
-                workers.Add(new WorkerProcess($"--lock-dir \"{folder.Path}\" --node-id n{number} --lease-duration 1s --node-timeout 3s"));
-            // On a busy machine the first to lead may have lost the seat already.
-            var leads = -1;
-            await Wait.UntilAsync(
-                async () =>
-                {
-                    if (workers.Exists(w => w.Address is null))
-                        return false;
-                    var answers = await Task.WhenAll(workers.Select(AskAsync));
-                    leads = Array.FindIndex(answers, a => a.GetProperty("isLeader").GetBoolean());
-                    return leads >= 0 && answers.All(a => a.GetProperty("members").GetArrayLength() == 3 && a.GetProperty("leader").ValueKind == JsonValueKind.Object);
-                },
-                "each sees three and a leader");
-            var dead = workers[leads];
-            var name = $"n{leads + 1}";
-            workers.Remove(dead);
-            // Before: its last heartbeat was not later than this.
-            var silent = Stopwatch.StartNew();
-            await dead.DisposeAsync();
-            var alone = Stopwatch.StartNew();
-            var goneAfter = new Dictionary<WorkerProcess, TimeSpan>();
-            while (goneAfter.Count < workers.Count)
+        await using var workers = new WorkerProcesses();
+        for (var number = 1; number <= 3; number++)
+            workers.Add(new WorkerProcess($"--lock-dir \"{folder.Path}\" --node-id n{number} --lease-duration 1s --node-timeout 3s"));
+        await Task.WhenAll(workers.Select(w => w.ListensAsync()));
+        // On a busy machine the first to lead may have lost the seat already.
+        var leads = -1;
+        await Wait.UntilAsync(
+            async () =>
             {
-                foreach (var worker in workers)
-                {
-                    var asked = alone.Elapsed;
-                    var answer = await AskAsync(worker);
-                    FitsTogether(answer);
-                    if (answer.GetProperty("members").EnumerateArray().All(m => m.GetProperty("nodeId").GetString() != name))
-                        goneAfter.TryAdd(worker, silent.Elapsed);
-                    Assert.True(goneAfter.ContainsKey(worker) || asked < NodeTimeout + Lease + Lateness, $"{name} is still listed after {asked}");
-                }
-
-                await Task.Delay(TimeSpan.FromMilliseconds(5));
-            }
-
-            // It may have been heard for the last time a lease before it was killed.
-            Assert.All(goneAfter.Values, after => Assert.True(after > NodeTimeout - Lease, $"{name} was off the list after {after}"));
-        }
-        finally
-        {
-            foreach (var worker in workers)
-                await worker.DisposeAsync();
-        }
+                var answers = await Task.WhenAll(workers.Select(AskAsync));
+                leads = Array.FindIndex(answers, a => a.GetProperty("isLeader").GetBoolean());
+                return leads >= 0 && answers.All(a => a.GetProperty("members").GetArrayLength() == 3 && a.GetProperty("leader").ValueKind == JsonValueKind.Object);
+            },
+            "each sees three and a leader",
+            workers.Printed);
+        var dead = workers[leads];
+        var name = $"n{leads + 1}";
+        workers.Remove(dead);
+        await dead.DisposeAsync();
+        // How soon after the timeout it goes depends on the machine: MemberHeartbeatTests bound that in simulated time.
+        var heardAt = DateTimeOffset.MinValue;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                var answers = await Task.WhenAll(workers.Select(AskAsync));
+                Assert.All(answers, FitsTogether);
+                var listed = answers.SelectMany(a => a.GetProperty("members").EnumerateArray()).Where(m => m.GetProperty("nodeId").GetString() == name).ToList();
+                heardAt = listed.Select(m => m.GetProperty("lastHeartbeat").GetDateTimeOffset()).Append(heardAt).Max();
+                Assert.True(listed.Count == answers.Length || DateTimeOffset.UtcNow - heardAt > NodeTimeout, $"{name}, heard at {heardAt:O}, went too soon");
+                return listed.Count == 0;
+            },
+            $"{name} is off both lists",
+            workers.Printed);
 
         async Task<JsonElement> AskAsync(WorkerProcess worker)
         {

@@ -6,8 +6,7 @@ public sealed class OwnHostsTests
     [Fact]
     public async Task Only_who_asks_by_a_name_of_its_own_is_told_of_the_election()
     {
-        await using var worker = await WorkerInProcess.StartAsync("--store memory --node-id n1 --address node.example.net --hosts *.example.org");
-        await worker.LeadsAsync();
+        await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1 --address node.example.net --hosts *.example.org");
         foreach (var own in new[] { "localhost:80", "127.0.0.1", "10.1.2.3:8080", "[::1]:80", "worker-1", "worker.dev.localhost", "node.example.net", "a.example.org" })
             Assert.Equal((own, 200), (own, await AskAsync("/election", own)));
         Assert.Equal(400, await AskAsync("/election", ""));

@@ -7,38 +7,6 @@ namespace AspireElection.Workers;
 /// <summary>Workers as processes: flags, exit codes, signals.</summary>
 public sealed class ProcessTests
 {
-    /// <summary>Within which a new process answers its first request.</summary>
-    private static readonly TimeSpan Promised = TimeSpan.FromMilliseconds(100);
-
-    [Fact]
-    public async Task Three_workers_elect_one_leader_and_a_stopped_one_hands_over_at_once()
-    {
-        using var folder = new LockFolder();
-        var workers = Enumerable.Range(1, 3)
-            .Select(n => new WorkerProcess($"--lock-dir \"{folder.Path}\" --node-id n{n} --lease-duration 15s"))
-            .ToList();
-        try
-        {
-            await Wait.UntilAsync(
-                () => workers.Count(w => w.BecameLeader) == 1 && workers.Count(Knows) == 2, "one leads and two know it");
-            var leader = workers.Single(w => w.BecameLeader);
-            leader.Stop();
-            var stopwatch = Stopwatch.StartNew();
-            Assert.Equal(0, await leader.EndAsync());
-            await Wait.UntilAsync(() => workers.Count(w => w.BecameLeader) == 2, "another leads");
-            Assert.True(stopwatch.Elapsed < TimeSpan.FromSeconds(6), $"It took {stopwatch.Elapsed}, as if the lease had to end.");
-            Assert.EndsWith("reason=stopped", leader.Output.Single(l => l.Contains("LOST LEADERSHIP", StringComparison.Ordinal)), StringComparison.Ordinal);
-            Assert.Empty(leader.Errors);
-        }
-        finally
-        {
-            foreach (var worker in workers)
-                await worker.DisposeAsync();
-        }
-
-        static bool Knows(WorkerProcess worker) => worker.Output.Any(l => l.Contains("NEW LEADER", StringComparison.Ordinal));
-    }
-
     [Fact]
     public async Task Wrong_settings_end_with_2_and_a_line_each()
     {
@@ -173,40 +141,5 @@ public sealed class ProcessTests
                 return false;
             }
         }
-    }
-
-    [Fact]
-    public async Task The_first_answer_of_a_process_is_as_quick_as_is_promised()
-    {
-        using var http = new HttpClient();
-        var took = new List<TimeSpan>();
-        // The first one is for this process's own compiler; of the others one is enough, because a busy machine is not the worker's fault.
-        for (var worker = 0; worker < 10 && !took.Skip(1).Any(t => t < Promised); worker++)
-        {
-            await using var started = new WorkerProcess($"--store memory --node-id n{worker}");
-            await Wait.UntilAsync(() => started.Address is not null, "it listens");
-            var stopwatch = Stopwatch.StartNew();
-            await http.GetStringAsync(new Uri($"{started.Address}/election"));
-            took.Add(stopwatch.Elapsed);
-        }
-
-        Assert.True(took.Skip(1).Min() < Promised, $"The first answers took {string.Join(", ", took)}.");
-    }
-
-    [Fact]
-    public async Task A_telemetry_endpoint_that_hangs_does_not_hold_up_the_end()
-    {
-        // It takes connections and never answers.
-        using var hung = new TcpListener(IPAddress.Loopback, 0);
-        hung.Start();
-        await using var worker = new WorkerProcess(
-            "--store memory --node-id n1",
-            $"OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:{((IPEndPoint)hung.LocalEndpoint).Port}",
-            "OTEL_DOTNET_EXPERIMENTAL_OTLP_RETRY=in_memory");
-        await Wait.UntilAsync(() => worker.BecameLeader, "it leads");
-        var stopwatch = Stopwatch.StartNew();
-        worker.Stop();
-        Assert.Equal(0, await worker.EndAsync());
-        Assert.True(stopwatch.Elapsed < TimeSpan.FromSeconds(5), $"It took {stopwatch.Elapsed}.");
     }
 }

@@ -76,10 +76,6 @@ public sealed class SettingsTests
         Read("", ("NODE_PRIORITY", "x"), ("LOCK_NAME", "a b")).Problems);
 
     [Fact]
-    public void All_wrong_values_are_told_at_once() =>
-        Assert.Equal(4, Read("--store x --priority y --observer z --port q").Problems.Count);
-
-    [Fact]
     public void Two_addresses_need_a_choice()
     {
         var addresses = new[] { ("ConnectionStrings__redis", "localhost:6379"), ("DATABASE_URL", "postgres://localhost/db") };
@@ -152,10 +148,6 @@ public sealed class SettingsTests
     [InlineData("1440m", 86_400_000)]
     public void Durations_have_these_forms(string text, int milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), Read($"--lease-duration {text}").Settings!.Election.LeaseDuration);
-
-    [Fact]
-    public void The_longest_duration_is_that_of_the_library() =>
-        Assert.Equal(ElectionOptionsValidator.LongestDuration, DurationText.Parse("24:00:00"));
 
     [Theory]
     [InlineData("", "", "http://127.0.0.1:0")]

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using AspireElection.Tests.Core;
 
 namespace AspireElection.Workers;
 
@@ -10,16 +11,9 @@ public sealed class TracesTests
     public async Task Who_only_looks_leaves_no_trace_and_other_requests_have_a_name()
     {
         var seen = new ConcurrentBag<Activity>();
-        using var listener = new ActivityListener
-        {
-            ShouldListenTo = source => source.Name == "Microsoft.AspNetCore",
-            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
-            ActivityStopped = seen.Add,
-        };
-        ActivitySource.AddActivityListener(listener);
+        using var listener = Spans.Listen(seen.Add, "Microsoft.AspNetCore");
         using var folder = new LockFolder();
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n1");
-        await worker.LeadsAsync();
+        await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} --node-id n1");
         var port = worker.Http.BaseAddress!.Port;
         foreach (var path in new[] { "/election", "/leader", "/health", "/alive", "/jobs" })
             await worker.GetAsync(path);

@@ -46,6 +46,22 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         return worker;
     }
 
+    /// <summary>Starts one and waits until it leads.</summary>
+    public static async Task<WorkerInProcess> LeaderAsync(string flags, params string[] variables)
+    {
+        var worker = await StartAsync(flags, variables);
+        try
+        {
+            await worker.LeadsAsync();
+            return worker;
+        }
+        catch
+        {
+            await worker.DisposeAsync();
+            throw;
+        }
+    }
+
     public async Task<JsonElement> JsonAsync(string path)
     {
         using var parsed = JsonDocument.Parse(await Http.GetStringAsync(path));

@@ -56,6 +56,13 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     public bool BecameLeader => Output.Any(l => l.Contains("BECAME LEADER", StringComparison.Ordinal));
 
+    /// <summary>Waits for the start alone, which on a busy machine takes longer than an election is given.</summary>
+    public async Task ListensAsync()
+    {
+        await Wait.UntilAsync(() => Address is not null || HasEnded, "it listens", within: TimeSpan.FromMinutes(2));
+        Assert.False(HasEnded, string.Join('\n', Errors));
+    }
+
     public void Stop() => Signal.Send(_process.Id, Signal.Terminate);
 
     public async Task<int> EndAsync()

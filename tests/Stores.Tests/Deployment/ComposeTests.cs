@@ -27,44 +27,37 @@ public sealed class ComposeTests
         await Command.SucceedAsync("dotnet", ["publish", "Workers", "--no-build", "-c", Command.Configuration]);
         await using var postgres = new PostgresServer();
         await postgres.StartAsync();
+        await using var processes = new WorkerProcesses();
         var started = new Dictionary<string, WorkerProcess>();
-        try
-        {
-            foreach (var worker in file.Workers)
-                started[worker] = Start(worker);
-            await LeadsAsync("worker-1");
+        foreach (var worker in file.Workers)
+            started[worker] = Start(worker);
+        await LeadsAsync("worker-1");
 
-            await using var killed = started["worker-1"];
-            Signal.Send(killed.Id, Signal.Kill);
-            await killed.EndAsync();
-            await LeadsAsync("worker-2");
+        var killed = started["worker-1"];
+        Signal.Send(killed.Id, Signal.Kill);
+        await killed.EndAsync();
+        await LeadsAsync("worker-2");
 
-            started["worker-1"] = Start("worker-1");
-            await LeadsAsync("worker-1");
-            Assert.Contains(started["worker-2"].Output, l => l.EndsWith("reason=preempted", StringComparison.Ordinal));
+        started["worker-1"] = Start("worker-1");
+        await LeadsAsync("worker-1");
+        Assert.Contains(started["worker-2"].Output, l => l.EndsWith("reason=preempted", StringComparison.Ordinal));
 
-            started["worker-1"].Stop();
-            Assert.Equal(0, await started["worker-1"].EndAsync());
-            await LeadsAsync("worker-2");
-            // The web server does not warn of the image's port, which is heeded already.
-            Assert.DoesNotContain(started.Values.SelectMany(w => w.Errors), l => l.Contains("HTTP_PORTS", StringComparison.Ordinal));
-        }
-        finally
-        {
-            foreach (var worker in started.Values)
-                await worker.DisposeAsync();
-        }
+        started["worker-1"].Stop();
+        Assert.Equal(0, await started["worker-1"].EndAsync());
+        await LeadsAsync("worker-2");
+        // The web server does not warn of the image's port, which is heeded already.
+        Assert.DoesNotContain(started.Values.SelectMany(w => w.Errors), l => l.Contains("HTTP_PORTS", StringComparison.Ordinal));
 
-        WorkerProcess Start(string worker) => ContainerProcess.Start(
+        WorkerProcess Start(string worker) => processes.Own(ContainerProcess.Start(
             Path.Combine(SourceFolder.Root, "artifacts", "publish", "Workers", Command.Configuration), "Workers.dll", 0,
             file.Environment(worker, postgres.Password).ToDictionary(v => v.Key, v =>
                 // The one name that only the network of the containers knows.
-                v.Value.Replace("Host=postgres;", $"Host=127.0.0.1;Port={postgres.Port};", StringComparison.Ordinal)));
+                v.Value.Replace("Host=postgres;", $"Host=127.0.0.1;Port={postgres.Port};", StringComparison.Ordinal))));
 
         Task LeadsAsync(string worker) => Wait.UntilAsync(
             () => started.All(w => IsLeader(w.Value) == (w.Key == worker)),
             $"{worker} leads alone",
-            () => string.Join('\n', started.SelectMany(w => w.Value.Errors.Concat(w.Value.Output))),
+            processes.Printed,
             // A leader makes way for a better one after its first lease, which is of 10 s.
             TimeSpan.FromMinutes(1));
     }

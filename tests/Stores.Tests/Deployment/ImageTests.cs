@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.Text.Json;
+using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
@@ -15,28 +16,21 @@ public sealed class ImageTests
     private static async Task CheckAsync(string project, string name)
     {
         using var registry = new BaseImageRegistry();
-        var folder = Directory.CreateTempSubdirectory("election-image-").FullName;
-        try
-        {
-            var archive = Path.Combine(folder, "image.tar");
-            await Command.SucceedAsync("dotnet",
-            [
-                "publish", project, "--no-build", "-c", Command.Configuration, "-t:PublishContainer",
-                $"-p:ContainerArchiveOutputPath={archive}", $"-p:ContainerBaseImage={registry.Image}",
-            ]);
-            await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
-            var image = Read("manifest.json")[0];
-            Assert.Equal($"{name}:latest", Assert.Single(image.GetProperty("RepoTags").EnumerateArray()).GetString());
-            var config = Read(image.GetProperty("Config").GetString()!).GetProperty("config");
-            Assert.Equal("1654", config.GetProperty("User").GetString());
-            Assert.Equal(["dotnet", $"/app/{project}.dll"], config.GetProperty("Entrypoint").EnumerateArray().Select(a => a.GetString()));
-            Assert.Equal(["8080/tcp"], config.GetProperty("ExposedPorts").EnumerateObject().Select(p => p.Name));
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        using var folder = new LockFolder();
+        var archive = Path.Combine(folder.Path, "image.tar");
+        await Command.SucceedAsync("dotnet",
+        [
+            "publish", project, "--no-build", "-c", Command.Configuration, "-t:PublishContainer",
+            $"-p:ContainerArchiveOutputPath={archive}", $"-p:ContainerBaseImage={registry.Image}",
+        ]);
+        await TarFile.ExtractToDirectoryAsync(archive, folder.Path, overwriteFiles: false);
+        var image = Read("manifest.json")[0];
+        Assert.Equal($"{name}:latest", Assert.Single(image.GetProperty("RepoTags").EnumerateArray()).GetString());
+        var config = Read(image.GetProperty("Config").GetString()!).GetProperty("config");
+        Assert.Equal("1654", config.GetProperty("User").GetString());
+        Assert.Equal(["dotnet", $"/app/{project}.dll"], config.GetProperty("Entrypoint").EnumerateArray().Select(a => a.GetString()));
+        Assert.Equal(["8080/tcp"], config.GetProperty("ExposedPorts").EnumerateObject().Select(p => p.Name));
 
-        JsonElement Read(string file) => JsonDocument.Parse(File.ReadAllText(Path.Combine(folder, file))).RootElement;
+        JsonElement Read(string file) => JsonDocument.Parse(File.ReadAllText(Path.Combine(folder.Path, file))).RootElement;
     }
 }

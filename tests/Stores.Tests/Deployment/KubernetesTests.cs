@@ -1,5 +1,6 @@
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Mistakes;
+using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
@@ -10,26 +11,19 @@ public sealed class KubernetesTests(KubernetesServer server)
     [FactWith("kubectl", KubernetesServer.Variable)]
     public async Task An_API_server_takes_every_resource()
     {
-        var home = Directory.CreateTempSubdirectory("election-kubectl-").FullName;
-        try
-        {
-            var taken = await Command.SucceedAsync(
-                "kubectl",
-                [
-                    $"--server=https://127.0.0.1:{server.Port}", "--insecure-skip-tls-verify", "--token=admin",
-                    "apply", "--dry-run=server", "-f", Path.Combine(SourceFolder.Root, "deploy", "kubernetes"),
-                ],
-                ("HOME", home), ("KUBECONFIG", null));
-            Assert.Equal(
-                [
-                    "deployment.apps/dashboard", "deployment.apps/worker", "role.rbac.authorization.k8s.io/election", "rolebinding.rbac.authorization.k8s.io/election",
-                    "service/dashboard", "service/worker", "serviceaccount/election",
-                ],
-                taken.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' ')[0]).Order(StringComparer.Ordinal));
-        }
-        finally
-        {
-            Directory.Delete(home, recursive: true);
-        }
+        using var home = new LockFolder();
+        var taken = await Command.SucceedAsync(
+            "kubectl",
+            [
+                $"--server=https://127.0.0.1:{server.Port}", "--insecure-skip-tls-verify", "--token=admin",
+                "apply", "--dry-run=server", "-f", Path.Combine(SourceFolder.Root, "deploy", "kubernetes"),
+            ],
+            ("HOME", home.Path), ("KUBECONFIG", null));
+        Assert.Equal(
+            [
+                "deployment.apps/dashboard", "deployment.apps/worker", "role.rbac.authorization.k8s.io/election", "rolebinding.rbac.authorization.k8s.io/election",
+                "service/dashboard", "service/worker", "serviceaccount/election",
+            ],
+            taken.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' ')[0]).Order(StringComparer.Ordinal));
     }
 }

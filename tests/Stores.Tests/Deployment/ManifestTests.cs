@@ -62,25 +62,15 @@ public sealed class ManifestTests : IDisposable
             ["DASHBOARD_HOSTS", "DASHBOARD_WORKER_HOSTS", "ELECTION_STORE", .. needed.Where(n => n != "DATA_DIR")],
             Ordered(manifest.Environment("dashboard").Keys));
 
-        var started = new List<WorkerProcess>();
-        try
-        {
-            started.AddRange(s_workers.Select(w => Start(manifest, w, "Workers")));
-            await Wait.UntilAsync(() => started.Exists(w => w.BecameLeader), "one of the workers leads", Told, s_limit);
-            // Each of the others sees it: they elect one and the same.
-            await Wait.UntilAsync(
-                () => started.TrueForAll(w => w.BecameLeader || w.Output.Any(l => l.Contains("NEW LEADER", StringComparison.Ordinal))), "all know it", Told, s_limit);
-            started.Add(Start(manifest, "dashboard", "Dashboard"));
-            await Wait.UntilAsync(
-                () => started[^1].Output.Any(l => l.StartsWith("Looking at ", StringComparison.Ordinal)), "the page looks at them", Told, s_limit);
-        }
-        finally
-        {
-            foreach (var process in started)
-                await process.DisposeAsync();
-        }
-
-        string Told() => string.Join('\n', started.SelectMany(w => w.Errors.Concat(w.Output)));
+        await using var started = new WorkerProcesses();
+        started.AddRange(s_workers.Select(w => Start(manifest, w, "Workers")));
+        await Wait.UntilAsync(() => started.Exists(w => w.BecameLeader), "one of the workers leads", started.Printed, s_limit);
+        // Each of the others sees it: they elect one and the same.
+        await Wait.UntilAsync(
+            () => started.TrueForAll(w => w.BecameLeader || w.Output.Any(l => l.Contains("NEW LEADER", StringComparison.Ordinal))), "all know it", started.Printed, s_limit);
+        started.Add(Start(manifest, "dashboard", "Dashboard"));
+        await Wait.UntilAsync(
+            () => started[^1].Output.Any(l => l.StartsWith("Looking at ", StringComparison.Ordinal)), "the page looks at them", started.Printed, s_limit);
 
         IEnumerable<string> Ordered(IEnumerable<string> names) =>
             names.OrderBy(n => Array.IndexOf(needed, n)).ThenBy(n => n, StringComparer.Ordinal);

@@ -16,49 +16,42 @@ public sealed partial class PackageTests
     {
         await using var redis = new RedisServer();
         var starting = redis.StartAsync();
-        var folder = Directory.CreateTempSubdirectory("election-package-").FullName;
-        try
-        {
-            var version = $"1.0.0-test.{Environment.ProcessId}";
-            await Command.SucceedAsync("dotnet", ["pack", "AspireElection.sln", "--no-build", "-c", Command.Configuration, "-o", $"{folder}/packages", $"-p:MinVerVersionOverride={version}", "-v", "q"]);
-            Assert.Equal(s_packages.Select(p => $"AspireElection{p}.{version}.nupkg").Order(StringComparer.Ordinal), Directory.GetFiles($"{folder}/packages", "*.nupkg").Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
-            await File.WriteAllTextAsync($"{folder}/nuget.config", $"""<configuration><packageSources><add key="built" value="{folder}/packages" /></packageSources></configuration>""");
-            await File.WriteAllTextAsync($"{folder}/App.csproj", $"""
-                <Project Sdk="Microsoft.NET.Sdk.Web">
-                  <PropertyGroup>
-                    <TargetFramework>net10.0</TargetFramework>
-                    <ImplicitUsings>enable</ImplicitUsings>
-                    <Nullable>enable</Nullable>
-                    <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
-                    <RestorePackagesPath>{folder}/installed</RestorePackagesPath>
-                    <RestoreFallbackFolders>$(NuGetPackageRoot)</RestoreFallbackFolders>
-                  </PropertyGroup>
-                  <ItemGroup>
-                    <PackageReference Include="AspireElection" Version="{version}" />
-                    <PackageReference Include="AspireElection.AspNetCore" Version="{version}" />
-                  </ItemGroup>
-                </Project>
-                """);
-            var program = Program().Match(await File.ReadAllTextAsync(Path.Combine(SourceFolder.Root, "README.md"))).Groups[1].Value;
-            Assert.Contains(".UseFile()", program, StringComparison.Ordinal);
-            await File.WriteAllTextAsync($"{folder}/Program.cs", program.Replace(".UseFile()", ".UseRedis(\"redis\")", StringComparison.Ordinal));
-            await Command.SucceedAsync("dotnet", ["build", $"{folder}/App.csproj", "-v", "q", "-o", $"{folder}/built"]);
-            var restored = await File.ReadAllTextAsync($"{folder}/obj/project.assets.json");
-            Assert.Contains("\"StackExchange.Redis/2.", restored, StringComparison.Ordinal);
-            Assert.Contains("\"Npgsql/9.", restored, StringComparison.Ordinal);
+        using var folder = new LockFolder();
+        var version = $"1.0.0-test.{Environment.ProcessId}";
+        await Command.SucceedAsync("dotnet", ["pack", "AspireElection.sln", "--no-build", "-c", Command.Configuration, "-o", $"{folder.Path}/packages", $"-p:MinVerVersionOverride={version}", "-v", "q"]);
+        Assert.Equal(s_packages.Select(p => $"AspireElection{p}.{version}.nupkg").Order(StringComparer.Ordinal), Directory.GetFiles($"{folder.Path}/packages", "*.nupkg").Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
+        await File.WriteAllTextAsync($"{folder.Path}/nuget.config", $"""<configuration><packageSources><add key="built" value="{folder.Path}/packages" /></packageSources></configuration>""");
+        await File.WriteAllTextAsync($"{folder.Path}/App.csproj", $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+                <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
+                <RestorePackagesPath>{folder.Path}/installed</RestorePackagesPath>
+                <RestoreFallbackFolders>$(NuGetPackageRoot)</RestoreFallbackFolders>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="AspireElection" Version="{version}" />
+                <PackageReference Include="AspireElection.AspNetCore" Version="{version}" />
+              </ItemGroup>
+            </Project>
+            """);
+        var program = Program().Match(await File.ReadAllTextAsync(Path.Combine(SourceFolder.Root, "README.md"))).Groups[1].Value;
+        Assert.Contains(".UseFile()", program, StringComparison.Ordinal);
+        await File.WriteAllTextAsync($"{folder.Path}/Program.cs", program.Replace(".UseFile()", ".UseRedis(\"redis\")", StringComparison.Ordinal));
+        await Command.SucceedAsync("dotnet", ["build", $"{folder.Path}/App.csproj", "-v", "q", "-o", $"{folder.Path}/built"]);
+        var restored = await File.ReadAllTextAsync($"{folder.Path}/obj/project.assets.json");
+        Assert.Contains("\"StackExchange.Redis/2.", restored, StringComparison.Ordinal);
+        Assert.Contains("\"Npgsql/9.", restored, StringComparison.Ordinal);
 
-            await starting;
-            await using var running = new WorkerProcess(
-                new ProcessStartInfo("dotnet", $"\"{folder}/built/App.dll\"") { WorkingDirectory = folder }, [$"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0"]);
-            await Wait.UntilAsync(
-                () => running.Output.Any(l => l.StartsWith("Only the leader says this.", StringComparison.Ordinal)), "it leads", () => string.Join('\n', running.Output.Concat(running.Errors)));
-            running.Stop();
-            Assert.Equal(0, await running.EndAsync());
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        await starting;
+        await using var running = new WorkerProcess(
+            new ProcessStartInfo("dotnet", $"\"{folder.Path}/built/App.dll\"") { WorkingDirectory = folder.Path }, [$"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0"]);
+        await Wait.UntilAsync(
+            () => running.Output.Any(l => l.StartsWith("Only the leader says this.", StringComparison.Ordinal)), "it leads", () => string.Join('\n', running.Output.Concat(running.Errors)));
+        running.Stop();
+        Assert.Equal(0, await running.EndAsync());
     }
 
     [GeneratedRegex("(?s)```csharp\n(.*?)```")]

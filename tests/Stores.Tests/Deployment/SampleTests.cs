@@ -51,18 +51,11 @@ public sealed class SampleTests
     [Fact]
     public async Task The_console_program_works_and_ends_when_it_is_told()
     {
-        var folder = Directory.CreateTempSubdirectory("election-sample-").FullName;
-        try
-        {
-            await using var program = Start("ConsoleApp", $"TMPDIR={folder}");
-            await UntilAsync(program, "it works", () => Task.FromResult(program.Output.Any(l => l.EndsWith("I am the only one who works", StringComparison.Ordinal))));
-            Signal.Send(program.Id, 2);
-            Assert.Equal(0, await program.EndAsync());
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        using var folder = new LockFolder();
+        await using var program = Start("ConsoleApp", $"TMPDIR={folder.Path}");
+        await UntilAsync(program, "it works", () => Task.FromResult(program.Output.Any(l => l.EndsWith("I am the only one who works", StringComparison.Ordinal))));
+        Signal.Send(program.Id, 2);
+        Assert.Equal(0, await program.EndAsync());
     }
 
     private static WorkerProcess Start(string sample, params string[] variables) =>

@@ -8,13 +8,8 @@ namespace AspireElection.Faults;
 /// <summary>Real processes, real servers, and everything that goes wrong with them.</summary>
 public abstract class FaultTests(string store, StoreCluster clusters, ITestOutputHelper output) : IClassFixture<StoreCluster>
 {
-    protected static TheoryData<string> On(string store, bool hardest)
-    {
-        var names = new TheoryData<string>();
-        foreach (var fault in FaultTable.All.Where(f => f.Stores.Contains(store) && (f.Hardest == store) == hardest))
-            names.Add(fault.Name);
-        return names;
-    }
+    protected static TheoryData<string> On(string store, bool hardest) =>
+        [.. FaultTable.All.Where(f => f.Stores.Contains(store) && (f.Hardest == store) == hardest).Select(f => f.Name)];
 
     protected async Task RunAsync(string name)
     {
@@ -87,16 +82,7 @@ public sealed class FaultsOnPostgres(StoreCluster clusters, ITestOutputHelper ou
 [Collection(FaultLanes.Third)]
 public sealed class FaultsOnEtcd(StoreCluster clusters, ITestOutputHelper output) : FaultTests("etcd", clusters, output)
 {
-    public static TheoryData<string> Rest
-    {
-        get
-        {
-            var names = new TheoryData<string>();
-            foreach (var fault in FaultTable.All.Where(f => f.Stores.Contains("etcd") && f.Name != LeaderKilled))
-                names.Add(fault.Name);
-            return names;
-        }
-    }
+    public static TheoryData<string> Rest => [.. FaultTable.All.Where(f => f.Stores.Contains("etcd") && f.Name != LeaderKilled).Select(f => f.Name)];
 
     /// <summary>It hits etcd harder than the others: a dead leader's lease ends last there.</summary>
     private const string LeaderKilled = "leader killed";

@@ -44,8 +44,7 @@ internal static class FileFaults
 
     private static async Task RemovedAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         Directory.Move(Folder(strike), Folder(strike) + "-gone");
         Directory.CreateDirectory(Folder(strike));
         await strike.NextTermAsync(at);

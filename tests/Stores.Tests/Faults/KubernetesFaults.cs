@@ -25,8 +25,7 @@ internal static class KubernetesFaults
 
     private static async Task DeletedAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         using var client = ((KubernetesGround)strike.Cluster.Ground).Client();
         await client.CoordinationV1.DeleteNamespacedLeaseAsync(Ground.Election, "default");
         await strike.NextTermAsync(at);

@@ -19,8 +19,7 @@ internal static class LineFaults
 
     private static async Task ResetAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         // PostgreSQL notices a moment before its client does; Redis keeps the seat.
         if (strike.Cluster.Ground.Store == "postgres")
             strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded);
@@ -30,12 +29,10 @@ internal static class LineFaults
 
     private static async Task LeaderCutAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         strike.Leader.Line.BlackHole();
         await strike.NextTermAsync(at);
-        if (at + strike.Lease * 3 - RunClock.Now is { Ticks: > 0 } left)
-            await Strike.WaitAsync(left);
+        await Strike.WaitUntilAsync(at + strike.Lease * 3);
         strike.NobodyLongerThanTrust(at);
         strike.Leader.Line.Heal();
     }
@@ -54,8 +51,7 @@ internal static class LineFaults
 
     private static async Task EveryoneCutAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         foreach (var node in strike.Cluster.Nodes)
             node.Line.BlackHole();
         await Strike.WaitAsync(strike.Lease * 3);
@@ -68,8 +64,7 @@ internal static class LineFaults
 
     private static async Task NodeHalfOpenAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         // The server is told that the leader's connection has closed, and the leader is not.
         if (strike.Cluster.Ground.EndsWithConnection)
             strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.Trust);
@@ -79,8 +74,7 @@ internal static class LineFaults
 
     private static async Task ServerHalfOpenAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         strike.Leader.Line.LeaveServerHalfOpen();
         await strike.SomebodyAsync(at + TimeSpan.FromMilliseconds(50));
     }

@@ -21,8 +21,7 @@ internal static class PostgresFaults
 
     private static async Task TerminatedAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded);
         await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {OfSeat}");
         await strike.NextTermAsync(at);

@@ -56,8 +56,7 @@ internal static class ProcessFaults
         await strike.RandomPhaseAsync();
         var at = strike.Leader.Process.Freeze();
         await strike.NextTermAsync(at);
-        if (at + strike.Lease * 3 - RunClock.Now is { Ticks: > 0 } left)
-            await Strike.WaitAsync(left);
+        await Strike.WaitUntilAsync(at + strike.Lease * 3);
         strike.Leader.Process.Continue();
     }
 
@@ -75,8 +74,7 @@ internal static class ProcessFaults
         var late = old.Ended!.Value - next.Start - Lateness.Excused(at, next.Start);
         if (late > TimeSpan.Zero)
             strike.Judge(at, next.Start, $"the starved leader's work was told {late.TotalMilliseconds:0} ms after the next leader began");
-        if (at + strike.Lease * 3 - RunClock.Now is { Ticks: > 0 } left)
-            await Strike.WaitAsync(left);
+        await Strike.WaitUntilAsync(at + strike.Lease * 3);
     }
 
     /// <summary>

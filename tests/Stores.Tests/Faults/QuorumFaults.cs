@@ -18,12 +18,10 @@ internal static class QuorumFaults
 
     private static async Task LeaderCutAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         await Drill(strike.Leader, "cut", strike.Lease * 3);
         await strike.NextTermAsync(at);
-        if (at + strike.Lease * 3 - RunClock.Now is { Ticks: > 0 } left)
-            await Strike.WaitAsync(left);
+        await Strike.WaitUntilAsync(at + strike.Lease * 3);
     }
 
     private static async Task FollowerCutAsync(Strike strike)
@@ -35,8 +33,7 @@ internal static class QuorumFaults
 
     private static async Task PausedAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         await Drill(strike.Leader, "pause", strike.Lease * 3);
         await strike.NextTermAsync(at);
     }

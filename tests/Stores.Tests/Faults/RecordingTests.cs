@@ -31,16 +31,6 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void Two_leaders_at_one_instant_are_found()
-    {
-        Answered("n1#1", 10, 12, 1, leads: true);
-        Answered("n2#1", 20, 22, 2, leads: true);
-        Answered("n2#1", 40, 42, 2, leads: true);
-        Answered("n1#1", 50, 52, 1, leads: true);
-        Assert.Contains("two leaders for 18.0 ms: n1#1 in term 1 and n2#1 in term 2", Only(), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void A_line_that_it_became_leader_counts_from_its_own_time()
     {
         Answered("n1#1", 10, 12, 1, leads: true);

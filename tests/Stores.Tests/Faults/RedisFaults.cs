@@ -14,8 +14,7 @@ internal static class RedisFaults
 
     private static async Task WipedAsync(Strike strike)
     {
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         await ((RedisGround)strike.Cluster.Ground).Admin.ExecuteAsync("FLUSHALL");
         await strike.NextTermAsync(at);
     }
@@ -30,8 +29,7 @@ internal static class RedisFaults
     private static async Task ReplicaAsync(Strike strike)
     {
         var admin = ((RedisGround)strike.Cluster.Ground).Admin;
-        await strike.RandomPhaseAsync();
-        var at = RunClock.Now;
+        var at = await strike.RandomPhaseAsync();
         await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", "1");
         await Strike.WaitAsync(strike.Lease * 2);
         strike.NobodyLongerThanTrust(at + TimeSpan.FromMilliseconds(50));

@@ -130,8 +130,14 @@ internal sealed class Strike
 
     public static Task WaitAsync(TimeSpan time) => Task.Delay(time);
 
-    /// <summary>So that the fault meets any phase between two renewals.</summary>
-    public Task RandomPhaseAsync() => Task.Delay(Lease * Random.NextDouble());
+    public static Task WaitUntilAsync(TimeSpan instant) => instant - RunClock.Now is { Ticks: > 0 } left ? Task.Delay(left) : Task.CompletedTask;
+
+    /// <summary>Waits, so that the fault meets any phase between two renewals; answers the instant.</summary>
+    public async Task<TimeSpan> RandomPhaseAsync()
+    {
+        await Task.Delay(Lease * Random.NextDouble());
+        return RunClock.Now;
+    }
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,

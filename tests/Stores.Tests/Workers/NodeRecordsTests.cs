@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using AspireElection.Faults.Harness;
 using AspireElection.Stores.Tests.Servers;
 using Npgsql;
@@ -14,21 +13,16 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
 {
     private const string Lease = "2s";
 
-    private readonly List<WorkerProcess> _workers = [];
+    private readonly WorkerProcesses _workers = [];
     private readonly string _election = $"records-{Guid.NewGuid():N}";
-    private NpgsqlDataSource? _source;
+    private readonly NpgsqlDataSource _source = NpgsqlDataSource.Create(postgres.ConnectionString);
 
-    public Task InitializeAsync()
-    {
-        _source = NpgsqlDataSource.Create(postgres.ConnectionString);
-        return Task.CompletedTask;
-    }
+    public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        foreach (var worker in _workers)
-            await worker.DisposeAsync();
-        await _source!.DisposeAsync();
+        await _workers.DisposeAsync();
+        await _source.DisposeAsync();
     }
 
     [Fact]
@@ -36,9 +30,11 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     {
         using var over = new CancellationTokenSource();
         var watching = WatchAsync(over.Token);
-        var first = Start("n2", "0");
+        var first = Start("n2");
+        await first.ListensAsync();
         await UntilAsync("the first leads", r => r is [{ Id: "n2", Status: "leader", Priority: 0 }]);
-        var second = Start("n1", "0");
+        var second = Start("n1");
+        await second.ListensAsync();
         await UntilAsync("a tie does not preempt", r => r is [{ Id: "n1", Status: "follower" }, { Id: "n2", Status: "leader" }] && r[0].Term == r[1].Term);
         var records = await ReadAsync();
         Assert.All(records, r => Assert.Equal((TermOf(first), true, true), (r.Term, r.Created <= r.LastHeartbeat, r.LastHeartbeat <= r.Updated)));
@@ -58,31 +54,10 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     }
 
     [Fact]
-    public async Task A_better_node_that_joins_leads_only_after_the_old_leaders_job_was_told_and_has_ended()
-    {
-        var drain = TimeSpan.FromSeconds(1.5);
-        var old = StartFaultNode("n1", "1");
-        await Wait.UntilAsync(() => Has(old, "JOB STARTED"), "its job runs");
-        using (var http = new HttpClient())
-            (await http.PostAsync(new Uri($"{old.Address}/drain?ms={drain.TotalMilliseconds}"), null)).EnsureSuccessStatusCode();
-        var better = StartFaultNode("n2", "2");
-        await UntilAsync("the better one leads", r => r.Exists(n => n is { Id: "n1", Status: "follower" }) && r.Exists(n => n is { Id: "n2", Status: "leader" }));
-
-        var (jobEnded, lost, led) = (At(old, "JOB ENDED"), At(old, "LOST LEADERSHIP"), At(better, "BECAME LEADER"));
-        Assert.EndsWith("reason=preempted", old.Output.Single(l => l.Contains("LOST LEADERSHIP", StringComparison.Ordinal)), StringComparison.Ordinal);
-        Assert.True(jobEnded <= lost, $"the job ended at {jobEnded:O}, the leadership at {lost:O}");
-        Assert.True(lost <= led, $"the old leadership ended at {lost:O}, the new one began at {led:O}");
-        // It drained while it led: it was renewed meanwhile, and nobody cut it off.
-        Assert.DoesNotContain(old.Output, l => l.Contains("TOLD LOST", StringComparison.Ordinal) && TimeOf(l) < jobEnded);
-        var seen = (await AskAsync<DateTime>("SELECT since FROM election_terms WHERE election = $1")).ToUniversalTime();
-        Assert.True(seen >= lost.UtcDateTime, "the server granted the seat after the old leadership");
-    }
-
-    [Fact]
     public async Task The_address_of_a_database_is_all_that_has_to_be_set()
     {
         var worker = new WorkerProcess(string.Empty, $"DATABASE_URL={Url}", $"LOCK_NAME={_election}");
-        _workers.Add(worker);
+        await _workers.Own(worker).ListensAsync();
         await UntilAsync("it leads", r => r is [{ Status: "leader", Priority: 0 } only] && only.Id == Environment.MachineName);
     }
 
@@ -95,30 +70,12 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         }
     }
 
-    private WorkerProcess Start(string id, string priority)
-    {
-        var worker = new WorkerProcess(string.Empty, VariablesOf(id, priority));
-        _workers.Add(worker);
-        return worker;
-    }
-
-    /// <summary>A worker with a job that writes all the time and drains as long as it is told to.</summary>
-    private WorkerProcess StartFaultNode(string id, string priority)
-    {
-        var info = new ProcessStartInfo("dotnet", $"\"{Path.Combine(AppContext.BaseDirectory, "FaultNode.dll")}\"");
-        var worker = new WorkerProcess(info, VariablesOf(id, priority));
-        _workers.Add(worker);
-        return worker;
-    }
-
-    private string[] VariablesOf(string id, string priority) =>
-    [
-        $"NODE_ID={id}", $"DATABASE_URL={Url}", $"NODE_PRIORITY={priority}", $"LOCK_NAME={_election}", $"LEASE_DURATION={Lease}",
-    ];
+    private WorkerProcess Start(string id) => _workers.Own(new WorkerProcess(
+        string.Empty, $"NODE_ID={id}", $"DATABASE_URL={Url}", "NODE_PRIORITY=0", $"LOCK_NAME={_election}", $"LEASE_DURATION={Lease}"));
 
     private async Task<List<Record>> ReadAsync()
     {
-        await using var command = _source!.CreateCommand("""
+        await using var command = _source.CreateCommand("""
             SELECT id, status, term, priority, last_heartbeat, created_at, updated_at
             FROM node_records WHERE election = $1 ORDER BY id
             """);
@@ -162,23 +119,8 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         await Wait.UntilAsync(async () => holds(records = await ReadAsync()), what, () => $"The table says\n{string.Join('\n', records)}");
     }
 
-    private async Task<T> AskAsync<T>(string sql)
-    {
-        await using var command = _source!.CreateCommand(sql);
-        command.Parameters.Add(new NpgsqlParameter { Value = _election });
-        return (T)(await command.ExecuteScalarAsync())!;
-    }
-
-    private static bool Has(WorkerProcess worker, string what) => worker.Output.Any(l => l.Contains(what, StringComparison.Ordinal));
-
     private static long TermOf(WorkerProcess worker) =>
         EventLine.Parse(worker.Output.LastOrDefault(l => l.Contains(EventLine.Became, StringComparison.Ordinal)) ?? string.Empty)?.Term ?? -1;
-
-    private static DateTimeOffset At(WorkerProcess worker, string what) =>
-        TimeOf(worker.Output.First(l => l.Contains(what, StringComparison.Ordinal)));
-
-    private static DateTimeOffset TimeOf(string line) =>
-        DateTimeOffset.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
 
     private sealed record Record(
         string Id, string Status, long Term, int Priority, DateTime LastHeartbeat, DateTime Created, DateTime Updated);

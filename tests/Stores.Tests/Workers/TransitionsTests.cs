@@ -29,36 +29,29 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         await using IElectionStore store = kind == "redis"
             ? new RedisStore(connection, BootClock.Instance)
             : new PostgresStore(postgres.ConnectionString, BootClock.Instance);
+        await using var processes = new WorkerProcesses();
         var workers = new Dictionary<string, WorkerProcess>();
-        try
-        {
-            foreach (var id in (string[])["n1", "n2", "n3"])
-                workers[id] = Start(kind, election, id, $"--replace-dead {reason == "died"} --replace-disconnected {reason == "disconnected"}");
-            await Wait.UntilAsync(async () => (await store.ListAsync(election, default)).Count == 3, "three members");
-            var first = (await CompleteAsync(store, election, 1))[0];
-            Assert.Equal(("first", 0, null, null), (first.Reason, first.PreviousTerm, first.PreviousNode, first.LeaderlessMs));
+        foreach (var id in (string[])["n1", "n2", "n3"])
+            workers[id] = processes.Own(Start(kind, election, id, $"--replace-dead {reason == "died"} --replace-disconnected {reason == "disconnected"}"));
+        await Wait.UntilAsync(async () => (await store.ListAsync(election, default)).Count == 3, "three members");
+        var first = (await CompleteAsync(store, election, 1))[0];
+        Assert.Equal(("first", 0, null, null), (first.Reason, first.PreviousTerm, first.PreviousNode, first.LeaderlessMs));
 
-            await ResignAsync(workers[first.Node], election);
-            var second = (await CompleteAsync(store, election, 2))[1];
-            // The word of why is written beside the drain, and a drain of no time may be over first.
-            Assert.Contains(second.Reason, (string[])["resigned", "released"]);
-            Assert.Equal((first.Term, first.Node), (second.PreviousTerm, second.PreviousNode));
-            Plausible(second, "grant", "first job");
+        await ResignAsync(workers[first.Node], election);
+        var second = (await CompleteAsync(store, election, 2))[1];
+        // The word of why is written beside the drain, and a drain of no time may be over first.
+        Assert.Contains(second.Reason, (string[])["resigned", "released"]);
+        Assert.Equal((first.Term, first.Node), (second.PreviousTerm, second.PreviousNode));
+        Plausible(second, "grant", "first job");
 
-            await Task.WhenAll(workers.Values.Select(w => SeesAsync(w, second.Term)));
-            Signal.Send(workers[second.Node].Id, Signal.Kill);
-            var third = (await CompleteAsync(store, election, 3))[2];
-            // Who follows may be given the seat by the other one before it sees for itself that the connection is closed.
-            Assert.Contains(third.Reason, reason == "disconnected" ? [reason, "released"] : (string[])[reason]);
-            Assert.Equal((second.Term, second.Node), (third.PreviousTerm, third.PreviousNode));
-            Plausible(third, kind == "redis" && reason == "expired" ? ["silence", "grant", "first job"] : ["grant", "first job"]);
-            Assert.NotEqual(second.Node, third.Node);
-        }
-        finally
-        {
-            foreach (var worker in workers.Values)
-                await worker.DisposeAsync();
-        }
+        await Task.WhenAll(workers.Values.Select(w => SeesAsync(w, second.Term)));
+        Signal.Send(workers[second.Node].Id, Signal.Kill);
+        var third = (await CompleteAsync(store, election, 3))[2];
+        // Who follows may be given the seat by the other one before it sees for itself that the connection is closed.
+        Assert.Contains(third.Reason, reason == "disconnected" ? [reason, "released"] : (string[])[reason]);
+        Assert.Equal((second.Term, second.Node), (third.PreviousTerm, third.PreviousNode));
+        Plausible(third, kind == "redis" && reason == "expired" ? ["silence", "grant", "first job"] : ["grant", "first job"]);
+        Assert.NotEqual(second.Node, third.Node);
     }
 
     private void Plausible(Transition transition, params string[] steps)

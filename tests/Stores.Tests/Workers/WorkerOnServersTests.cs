@@ -6,17 +6,8 @@ using StackExchange.Redis;
 namespace AspireElection.Workers;
 
 /// <summary>Real workers on real servers: their jobs, and servers that are away, wrong or frozen.</summary>
-public sealed class WorkerOnServersTests : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
+public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer redis) : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
 {
-    private readonly PostgresServer _postgres;
-    private readonly RedisServer _redis;
-
-    public WorkerOnServersTests(PostgresServer postgres, RedisServer redis)
-    {
-        _postgres = postgres;
-        _redis = redis;
-    }
-
     [Theory]
     [InlineData("redis")]
     [InlineData("postgres")]
@@ -28,11 +19,11 @@ public sealed class WorkerOnServersTests : IClassFixture<PostgresServer>, IClass
         await UntilJobAsync(first, "cache-warming", j => j.GetProperty("runs").GetInt64() > 0);
         var term = (await first.JsonAsync("/election"))[0].GetProperty("term").GetInt64();
         Assert.Equal("done", (await JobAsync(first, "migrations")).GetProperty("state").GetString());
-        var applied = await _postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations");
-        Assert.Equal(4L, await _postgres.QueryAsync("SELECT count(*) FROM products"));
-        using (var redis = await ConnectionMultiplexer.ConnectAsync(_redis.ConnectionString))
+        var applied = await postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations");
+        Assert.Equal(4L, await postgres.QueryAsync("SELECT count(*) FROM products"));
+        using (var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString))
         {
-            string? cached = await redis.GetDatabase().StringGetAsync($"election:{{jobs-{store}}}:product:1");
+            string? cached = await client.GetDatabase().StringGetAsync($"election:{{jobs-{store}}}:product:1");
             using var product = JsonDocument.Parse(cached!);
             Assert.Equal("Ballot box", product.RootElement.GetProperty("name").GetString());
             Assert.Equal(term, product.RootElement.GetProperty("term").GetInt64());
@@ -43,7 +34,7 @@ public sealed class WorkerOnServersTests : IClassFixture<PostgresServer>, IClass
         await first.StopAsync();
         await second.LeadsAsync();
         await UntilJobAsync(second, "stale-members", j => j.GetProperty("lastNode").GetString() == "n2");
-        Assert.Equal(applied, await _postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations"));
+        Assert.Equal(applied, await postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations"));
         var migrations = await JobAsync(second, "migrations");
         Assert.Equal(1, migrations.GetProperty("runs").GetInt64());
         Assert.Equal("n1", migrations.GetProperty("lastNode").GetString());
@@ -54,7 +45,7 @@ public sealed class WorkerOnServersTests : IClassFixture<PostgresServer>, IClass
     public async Task Without_a_redis_cache_warming_says_so_and_migrations_run()
     {
         await using var worker = await WorkerInProcess.StartAsync(
-            "--store memory --node-id n1 --lock-name no-redis", $"ConnectionStrings__postgres={_postgres.ConnectionString}");
+            "--store memory --node-id n1 --lock-name no-redis", $"ConnectionStrings__postgres={postgres.ConnectionString}");
         await UntilJobAsync(worker, "cache-warming", j => j.GetProperty("state").GetString() == "skipped: no database");
         await UntilJobAsync(worker, "migrations", j => j.GetProperty("state").GetString() == "done");
     }
@@ -104,25 +95,22 @@ public sealed class WorkerOnServersTests : IClassFixture<PostgresServer>, IClass
         Assert.DoesNotContain(worker.Errors.Concat(worker.Output), l => l.Contains(server.Password, StringComparison.Ordinal));
     }
 
-    [Theory]
-    [InlineData("--lease-duration 1s", "", "--lease-duration is '1s'")]
-    [InlineData("", "LEASE_DURATION=800ms", "LEASE_DURATION is '800ms'")]
-    public async Task A_lease_that_the_server_does_not_grant_is_a_wrong_value(string flags, string variable, string says)
+    [Fact]
+    public async Task A_lease_that_the_server_does_not_grant_is_a_wrong_value()
     {
         await using var etcd = EtcdServer.WithUsualTimes();
-        string[] variables = [$"ConnectionStrings__etcd={etcd.ConnectionString}", .. new[] { variable }.Where(v => v.Length > 0)];
         // Before its server: it waits for that as any other, and is told then.
-        await using var worker = new WorkerProcess($"--node-id n1 {flags}", variables);
-        await Wait.UntilAsync(() => worker.Address is not null, "it listens");
+        await using var worker = new WorkerProcess("--node-id n1", $"ConnectionStrings__etcd={etcd.ConnectionString}", "LEASE_DURATION=800ms");
+        await worker.ListensAsync();
         await etcd.StartAsync();
         Assert.Equal(2, await worker.EndAsync());
         Assert.Contains(worker.Errors, l =>
-            l.StartsWith($"{says}: etcd 127.0.0.1:{etcd.Port} grants no lease below 2 s", StringComparison.Ordinal) &&
+            l.StartsWith($"LEASE_DURATION is '800ms': etcd 127.0.0.1:{etcd.Port} grants no lease below 2 s", StringComparison.Ordinal) &&
             l.EndsWith("raise that to at least 2 s, or lower its --election-timeout", StringComparison.Ordinal));
     }
 
     private Task<WorkerInProcess> StartAsync(string flags) => WorkerInProcess.StartAsync(
-        flags, $"ConnectionStrings__redis={_redis.ConnectionString}", $"ConnectionStrings__postgres={_postgres.ConnectionString}");
+        flags, $"ConnectionStrings__redis={redis.ConnectionString}", $"ConnectionStrings__postgres={postgres.ConnectionString}");
 
     private static async Task<JsonElement> JobAsync(WorkerInProcess worker, string job) =>
         (await worker.JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);

@@ -7,16 +7,13 @@ using AspireElection.Timing;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>An etcd of its own; the register is a value in its ledger.</summary>
-internal sealed class EtcdGround : Ground
+internal sealed class EtcdGround : LedgerGround
 {
     private readonly EtcdServer _server = new();
-    private EtcdStore? _reader;
 
     public override string Store => "etcd";
 
     public override RealServer Server => _server;
-
-    public override string Flags => string.Empty;
 
     public EtcdCalls Admin { get; private set; } = null!;
 
@@ -24,20 +21,10 @@ internal sealed class EtcdGround : Ground
     {
         await _server.StartAsync();
         Admin = new EtcdCalls(EtcdOptions.Parse(_server.ConnectionString), BootClock.Instance);
-        _reader = (EtcdStore)await OpenStoreAsync();
+        await base.StartAsync();
     }
 
     public override IEnumerable<string> Variables(int port) => [$"ConnectionStrings__etcd=http://127.0.0.1:{port}", $"{FaultNodes.Variables.Register}={ValueRegister.Word}:"];
-
-    public override async Task<IReadOnlyList<long>> ReadRegisterAsync()
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        var values = await _reader!.ReadAsync(Election, ValueRegister.Key, limit.Token);
-        return [.. values.Values.Select(long.Parse)];
-    }
-
-    public override bool IsAway(Exception exception) =>
-        exception is StoreUnavailableException or OperationCanceledException or ObjectDisposedException;
 
     public override Task<IElectionStore> OpenStoreAsync() =>
         Task.FromResult<IElectionStore>(new EtcdStore(EtcdOptions.Parse(_server.ConnectionString), BootClock.Instance));
@@ -46,8 +33,7 @@ internal sealed class EtcdGround : Ground
 
     public override async ValueTask DisposeAsync()
     {
-        if (_reader is not null)
-            await _reader.DisposeAsync();
+        await base.DisposeAsync();
         Admin?.Dispose();
         await _server.DisposeAsync();
     }

@@ -39,7 +39,7 @@ internal abstract class Ground : IAsyncDisposable
     public abstract Task StartAsync();
 
     /// <summary>Flags of a node.</summary>
-    public abstract string Flags { get; }
+    public virtual string Flags => string.Empty;
 
     /// <summary>Variables of a node (<c>NAME=value</c>) whose server answers at a port; 0 where there is no server.</summary>
     public abstract IEnumerable<string> Variables(int port);

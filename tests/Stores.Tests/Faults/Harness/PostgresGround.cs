@@ -32,8 +32,6 @@ internal sealed class PostgresGround : Ground
 
     public override bool HasMigrations => true;
 
-    public override string Flags => string.Empty;
-
     public NpgsqlDataSource Admin => _source!;
 
     public override async Task StartAsync()

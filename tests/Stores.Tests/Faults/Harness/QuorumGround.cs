@@ -1,4 +1,3 @@
-using AspireElection.FaultNodes.Registers;
 using AspireElection.ServiceDefaults.Stores;
 using AspireElection.Stores.Quorum;
 using AspireElection.Timing;
@@ -6,14 +5,12 @@ using AspireElection.Timing;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>The nodes themselves; the register is a log of theirs.</summary>
-internal sealed class QuorumGround(int peers) : Ground
+internal sealed class QuorumGround(int peers) : LedgerGround
 {
     private const string Key = "the key of the faults";
 
     private readonly Dictionary<string, Uri> _peers = Enumerable.Range(1, peers)
         .ToDictionary(n => $"n{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
-
-    private IElectionStore? _reader;
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("election-faults-").FullName;
 
@@ -21,25 +18,14 @@ internal sealed class QuorumGround(int peers) : Ground
 
     public override string Flags => $"--data-dir \"{Folder}\" --peers {string.Join(',', _peers.Select(p => $"{p.Key}={p.Value.GetLeftPart(UriPartial.Authority)}"))}";
 
-    public override async Task StartAsync() => _reader = await OpenStoreAsync();
-
     public override IEnumerable<string> Variables(int port) => [$"ELECTION_CLUSTER_KEY={Key}"];
-
-    public override async Task<IReadOnlyList<long>> ReadRegisterAsync()
-    {
-        var log = await _reader!.ReadLogAsync(Election, LedgerRegister.Log, CancellationToken.None);
-        return [.. log.Select(long.Parse)];
-    }
-
-    public override bool IsAway(Exception exception) => exception is StoreUnavailableException or OperationCanceledException;
 
     public override Task<IElectionStore> OpenStoreAsync() =>
         Task.FromResult<IElectionStore>(new WatchedQuorum(new QuorumClient(_peers, [], Key, BootClock.Instance)));
 
     public override async ValueTask DisposeAsync()
     {
-        if (_reader is not null)
-            await _reader.DisposeAsync();
+        await base.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
     }
 }

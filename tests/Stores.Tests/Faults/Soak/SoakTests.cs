@@ -1,3 +1,4 @@
+using AspireElection.Tests.Mistakes;
 using Xunit.Abstractions;
 
 namespace AspireElection.Faults.Soaks;
@@ -15,17 +16,8 @@ public sealed class SoakTests(ITestOutputHelper output)
         await soak.RunAsync();
         var report = SoakReport.Of(soak);
         output.WriteLine(report);
-        await SoakCommand.WriteAsync(Path.Combine(ArtifactsFolder(), "soak.md"), report);
+        await SoakCommand.WriteAsync(Path.Combine(SourceFolder.Root, "artifacts", "soak.md"), report);
         Assert.True(soak.Violations is [] && soak.Overdue is [], string.Join('\n', soak.Violations.Concat(soak.Overdue)));
         Assert.True(soak.Changes >= 6, $"The leader changed {soak.Changes} times only.");
-    }
-
-    /// <summary>The tests lie somewhere in it.</summary>
-    private static string ArtifactsFolder()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (folder is { Name: not "artifacts" })
-            folder = folder.Parent;
-        return folder?.FullName ?? AppContext.BaseDirectory;
     }
 }
