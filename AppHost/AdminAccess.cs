@@ -11,15 +11,12 @@ internal sealed class AdminAccess
     public const string WorkersVariable = "ELECTION_ADMIN_TOKEN";
     public const string PageVariable = "DASHBOARD_ADMIN_TOKEN";
 
-    private readonly IResourceBuilder<ParameterResource> _workers;
-    private readonly IResourceBuilder<ParameterResource> _page;
-
     public AdminAccess(IDistributedApplicationBuilder builder)
     {
         WorkersToken = Given(WorkersVariable);
         PageToken = Given(PageVariable);
-        _workers = builder.AddParameter("admin-token", WorkersToken, secret: true);
-        _page = builder.AddParameter("dashboard-admin-token", PageToken, secret: true);
+        WorkersParameter = builder.AddParameter("admin-token", WorkersToken, secret: true);
+        PageParameter = builder.AddParameter("dashboard-admin-token", PageToken, secret: true);
 
         string Given(string name) => builder.Configuration[name] is { Length: > 0 } token ? token : RandomNumberGenerator.GetHexString(32, lowercase: true);
     }
@@ -28,23 +25,7 @@ internal sealed class AdminAccess
 
     public string PageToken { get; }
 
-    /// <summary>The same, as a parameter of the topology.</summary>
-    public IResourceBuilder<ParameterResource> WorkersParameter => _workers;
+    public IResourceBuilder<ParameterResource> WorkersParameter { get; }
 
-    /// <summary>Lets the election page order them.</summary>
-    public void TellPage(IResourceBuilder<ProjectResource> dashboard) => dashboard
-        .WithEnvironment(WorkersVariable, _workers)
-        .WithEnvironment(PageVariable, _page);
-}
-
-internal static class AdminAccessExtensions
-{
-    public static AdminAccess AddAdminAccess(this IDistributedApplicationBuilder builder) => new(builder);
-
-    /// <summary>The page offers the drills to whoever has opened the link <c>dashboard-admin:</c>.</summary>
-    public static IResourceBuilder<ProjectResource> WithAdminPage(this IResourceBuilder<ProjectResource> dashboard, AdminAccess admin)
-    {
-        admin.TellPage(dashboard);
-        return dashboard;
-    }
+    public IResourceBuilder<ParameterResource> PageParameter { get; }
 }

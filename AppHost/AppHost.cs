@@ -20,7 +20,7 @@ try
     builder.EndAfterProcesses();
 
     var store = await builder.AddStoreAsync(options);
-    var admin = builder.AddAdminAccess();
+    var admin = new AdminAccess(builder);
 
     var worker = builder.AddProject<Projects.Workers>("worker", launchProfileName: null)
         .AsBuilt()
@@ -38,7 +38,8 @@ try
         .WithUrlForEndpoint("http", url => url.DisplayText = "Election")
         .WithStore(store)
         .WithReference(worker)
-        .WithAdminPage(admin)
+        .WithEnvironment(AdminAccess.WorkersVariable, admin.WorkersParameter)
+        .WithEnvironment(AdminAccess.PageVariable, admin.PageParameter)
         .WithAspireLinks()
         .WithPromptTelemetry();
 

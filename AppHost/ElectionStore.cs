@@ -1,5 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-
 namespace AspireElection.AppHost;
 
 /// <summary>Where the election lives in this run, and the servers that the workers get with it.</summary>
@@ -57,9 +55,7 @@ internal static class ElectionStoreExtensions
 
     private static ElectionStore FileStore(IDistributedApplicationBuilder builder)
     {
-        // A folder of this AppHost's own: the nodes of two topologies must not elect one leader among all of them.
-        var folder = Path.Combine(Path.GetTempPath(), $"aspire-election-locks-{Environment.ProcessId}-{Path.GetRandomFileName()}");
-        builder.Services.AddHostedService(_ => new TemporaryFolder(folder));
+        var folder = TemporaryFolder.Add(builder, "locks");
         Console.WriteLine($"The file store keeps its leases in {folder}");
         return new ElectionStore("file", [], folder);
     }

@@ -1,3 +1,4 @@
+using AspireElection.AspNetCore.Orders;
 using AspireElection.Workers.Settings;
 
 namespace AspireElection.AppHost;
@@ -8,8 +9,6 @@ namespace AspireElection.AppHost;
 /// </summary>
 internal static class InheritedSettings
 {
-    private const int ShortestToken = 16;
-
     /// <summary>How they relate to each other is the workers' to say.</summary>
     private static readonly string[] s_durations =
         ["LEASE_DURATION", "RENEW_PERIOD", "LEASE_MARGIN", "DRAIN_LIMIT", "RETRY_PERIOD", "NODE_TIMEOUT"];
@@ -28,14 +27,6 @@ internal static class InheritedSettings
     }
 
     private static string? Problem(string name, string value) => s_tokens.Contains(name)
-        ? TokenProblem(name, value)
+        ? AdminTokenRule.Problem(name, value, name == AdminAccess.WorkersVariable)
         : DurationText.Parse(value) is null ? $"{name} is '{value.ReplaceLineEndings(" ")}'; allowed: {DurationText.Allowed}" : null;
-
-    /// <summary>Not shown: it is a secret.</summary>
-    private static string? TokenProblem(string name, string token) =>
-        token.Length < ShortestToken ? $"{name} has {token.Length} characters; allowed: at least {ShortestToken}"
-        // The page sends it in a header, which takes nothing else.
-        : token.Any(c => c is < ' ' or > '~') ? $"{name} has a character that is none of printable ASCII; allowed: letters, digits, signs and spaces"
-        : name == AdminAccess.WorkersVariable && token != token.Trim() ? $"{name} begins or ends with a blank; allowed: blanks only within"
-        : null;
 }

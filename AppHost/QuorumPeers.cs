@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using AspireElection.AppHost.Servers;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.AppHost;
 
@@ -18,8 +17,7 @@ internal sealed record QuorumPeers(string List, string Folder, IResourceBuilder<
 {
     public static QuorumPeers Add(IDistributedApplicationBuilder builder, int replicas)
     {
-        var folder = Path.Combine(Path.GetTempPath(), $"aspire-election-quorum-{Environment.ProcessId}-{Path.GetRandomFileName()}");
-        builder.Services.AddHostedService(_ => new TemporaryFolder(folder));
+        var folder = TemporaryFolder.Add(builder, "quorum");
         var ports = new HashSet<int>();
         while (ports.Count < replicas) ports.Add(LoopbackPort.Free());
         var list = string.Join(',', ports.Select((port, i) => string.Create(

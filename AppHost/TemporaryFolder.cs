@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.AppHost;
@@ -5,6 +6,14 @@ namespace AspireElection.AppHost;
 /// <summary>A folder that lives as long as the application.</summary>
 internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
 {
+    /// <summary>Adds one of this AppHost's own: the nodes of two topologies must not elect one leader among all of them.</summary>
+    public static string Add(IDistributedApplicationBuilder builder, string purpose)
+    {
+        var folder = Path.Combine(Path.GetTempPath(), $"aspire-election-{purpose}-{Environment.ProcessId}-{Path.GetRandomFileName()}");
+        builder.Services.AddHostedService(_ => new TemporaryFolder(folder));
+        return folder;
+    }
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         Directory.CreateDirectory(path);

@@ -1,3 +1,4 @@
+using AspireElection.AspNetCore;
 using AspireElection.Dashboard.Live;
 using AspireElection.ServiceDefaults;
 using AspireElection.ServiceDefaults.Settings;
@@ -22,9 +23,21 @@ internal static class DashboardApp
         builder.Services.AddSingleton(services => new ElectionPage(page, _ => services.GetRequiredService<IElectionStore>(), services));
 
         var app = builder.Build();
-        app.Use((http, next) => PageSecurity.IsOwn(http.Request.Host.Host, settings.Hosts) ? next(http) : PageSecurity.RefuseAsync(http.Response));
+        app.Use((http, next) => IsOwn(http.Request.Host.Host, settings.Hosts) ? next(http) : RefuseAsync(http.Response));
         app.MapDefaultEndpoints();
         app.MapPage("/", app.Services.GetRequiredService<ElectionPage>());
         return app;
+    }
+
+    /// <summary>
+    /// A page of somebody else may let its own name point here and then read this one (DNS rebinding). It has no other way than
+    /// a name: who asks for an address means this page.
+    /// </summary>
+    private static bool IsOwn(string host, HostList hosts) => HostList.AddressOf(host) is not null || HostList.IsLoopback(host) || hosts.Has(host);
+
+    private static Task RefuseAsync(HttpResponse response)
+    {
+        response.StatusCode = StatusCodes.Status400BadRequest;
+        return response.WriteAsync($"This page is not known by that name; allow it with {PageSettings.PageHosts}.\n");
     }
 }

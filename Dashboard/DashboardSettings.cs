@@ -1,4 +1,5 @@
 using AspireElection.AspNetCore;
+using AspireElection.AspNetCore.Orders;
 using AspireElection.Dashboard.Drills;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.ServiceDefaults.Settings;
@@ -13,7 +14,6 @@ namespace AspireElection.Dashboard;
 internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string> Elections, string Urls)
 {
     private const int MostElections = 50;
-    private const int ShortestToken = 16;
 
     /// <summary>What the admin link carries.</summary>
     public static readonly Setting PageToken = new(null, PageSettings.PageToken, "",
@@ -157,13 +157,8 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
 
         string? Token(Setting setting)
         {
-            if (given[setting] is { Text.Length: < ShortestToken } token)
-                problems.Add($"{token.Source} has {token.Text.Length} characters; allowed: at least {ShortestToken}");
-            // It is sent in a header, which takes nothing else.
-            if (given[setting] is { } text && text.Text.Any(c => c is < ' ' or > '~'))
-                problems.Add($"{text.Source} has a character that is none of printable ASCII; allowed: letters, digits, signs and spaces");
-            else if (setting == WorkersToken && given[setting] is { } sent && sent.Text != sent.Text.Trim())
-                problems.Add($"{sent.Source} begins or ends with a blank; allowed: blanks only within");
+            if (given[setting] is { } token && AdminTokenRule.Problem(token.Source, token.Text, setting == WorkersToken) is { } problem)
+                problems.Add(problem);
             return given[setting]?.Text;
         }
     }

@@ -9,8 +9,6 @@ namespace AspireElection.Hosting;
 /// <summary>Adds elections to a web application.</summary>
 public static class WebElectionExtensions
 {
-    private const int ShortestToken = 16;
-
     /// <summary>
     /// As for any host; and other nodes are told where this one listens, unless <see cref="ElectionOptions.Address"/> says otherwise. Where an
     /// Aspire AppHost has given the project an election, it can ask this node who leads, and tell it to resign.
@@ -24,7 +22,7 @@ public static class WebElectionExtensions
             if (options.Address == ElectionOptions.NoAddress)
                 options.Address = () => ServerAddress.Of(server);
         });
-        if (builder.Configuration[OrdersOfAppHost.TokenVariable] is { Length: >= ShortestToken } token)
+        if (builder.Configuration[OrdersOfAppHost.TokenVariable] is { Length: >= AdminTokenRule.Shortest } token)
         {
             builder.Services.TryAddKeyedSingleton(election, (_, _) => new Drill(BootClock.Instance));
             builder.Services.TryAddKeyedSingleton(election, (services, _) => new StoreWrapper(store => new DrilledStore(store, services.GetRequiredKeyedService<Drill>(election))));

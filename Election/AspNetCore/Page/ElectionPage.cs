@@ -27,9 +27,9 @@ internal sealed class ElectionPage : IAsyncDisposable
             .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
             .AddSingleton<TimeProvider>(BootClock.Instance)
             .AddSingleton<Watches>()
-            .AddSingleton<NodeLine>()
+            .AddSingleton<NodeClient>()
             .AddSingleton<NodeAnswers>()
-            .AddSingleton<LeaderCalls>()
+            .AddSingleton<LeaderProbes>()
             .AddSingleton<LiveBoards>()
             .AddSingleton<AdminSession>()
             .AddSingleton<SentForms>()
@@ -57,5 +57,5 @@ internal sealed class ElectionPage : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
-    private IEnumerable<BackgroundService> Loops() => [Get<Watches>(), Get<NodeAnswers>(), Get<LeaderCalls>(), .. Get<LiveBoards>().All];
+    private IEnumerable<BackgroundService> Loops() => [Get<Watches>(), Get<NodeAnswers>(), Get<LeaderProbes>(), .. Get<LiveBoards>().All];
 }

@@ -17,7 +17,7 @@ internal static class PageEndpoints
     public static RouteGroupBuilder MapPage(this IEndpointRouteBuilder app, string pattern, ElectionPage page)
     {
         var group = app.MapGroup(pattern);
-        group.SecurePage(page.Get<PageSettings>());
+        group.SecurePage();
         group.MapGet("/", Answer(http => ShowAsync(http, page)));
         foreach (var asset in s_assembly.GetManifestResourceNames().Where(n => s_types.ContainsKey(Path.GetExtension(n))))
             group.MapGet($"/{asset}", () => Results.Stream(s_assembly.GetManifestResourceStream(asset)!, s_types[Path.GetExtension(asset)]));
@@ -35,7 +35,7 @@ internal static class PageEndpoints
         // All its links are relative, and so is this one: a proxy may have taken off the beginning of the path.
         if (!http.Request.Path.Value!.EndsWith('/'))
             return Results.Redirect($"{http.Request.Path.Value![(http.Request.Path.Value.LastIndexOf('/') + 1)..]}/{http.Request.QueryString}");
-        page.Get<Watches>().Attention.Look();
+        page.Get<Watches>().Viewers.Look();
         var view = PageView.Read(http.Request.Query, page.Get<PageSettings>().Elections, page.Get<TimeProvider>().GetUtcNow());
         return await page.ShowAsync<Page>(
             view.Problem is null ? StatusCodes.Status200OK : StatusCodes.Status400BadRequest,

@@ -34,9 +34,6 @@ internal sealed class PageSettings
     /// <summary>Whether others than the users of this machine may reach the page: then it has no drills of its own, and asks nobody whom it is not told to.</summary>
     public bool IsPublic { get; init; }
 
-    /// <summary>Under which names the page is reached, besides <c>localhost</c>; null: the application that shows it decides that.</summary>
-    public HostList? Hosts { get; init; }
-
     /// <summary>Which nodes may be asked; those of this machine as well, unless the page is public.</summary>
     public HostList Asked { get; init; } = HostList.None;
 

@@ -2,44 +2,33 @@ using System.Collections;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Words;
-using AspireElection.Stores.Files;
-using AspireElection.Stores.InProcess;
-using AspireElection.Timing;
-using AspireElection.Workers;
 using Xunit.Abstractions;
 
 namespace AspireElection.Dashboard;
 
 /// <summary>An election with more members than the page shows and asks.</summary>
-public sealed class CrowdPageTests(ITestOutputHelper output)
+public sealed class CrowdPageTests(ITestOutputHelper output) : PageFacts
 {
-    private const string PageToken = "the page's own token";
-
     [Fact]
     public async Task A_leader_far_down_the_list_has_its_row_and_its_place_in_the_form_and_is_asked()
     {
-        using var folder = new LockFolder();
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id z-last");
-        await worker.LeadsAsync();
-        await using var store = new FileStore(folder.Path, BootClock.Instance);
+        var worker = await LeaderAsync("--node-id z-last");
+        using var asked = new AnsweringPort(_ => AnsweringPort.Http("404 Not Found"));
+        using var notAsked = new AnsweringPort(_ => "");
         // Of one priority members are listed by their ids.
         for (var i = 0; i < 250; i++)
-        {
-            await store.HeartbeatAsync(
-                new Member("leader-election-demo", new CandidateId($"n{i:000}", "1"), Role.Follower, 0, $"http://127.1.1.{i}:9", 0), CancellationToken.None);
-        }
-
-        await using var dashboard = await DashboardInProcess.StartAsync(
-            folder.Path, null, $"DASHBOARD_ADMIN_TOKEN={PageToken}", "ELECTION_ADMIN_TOKEN=the workers' own token");
+            await JoinAsync($"n{i:000}", i < 16 ? asked.Address : notAsked.Address);
+        var dashboard = await AdminDashboardAsync();
         var version = Regex.Escape((await worker.JsonAsync("/election"))[0].GetProperty("version").GetString()!);
-        const string notAsked = "It is not asked: only leaders and the first 16 members of an election are, 64 in all";
+        const string why = "It is not asked: only leaders and the first 16 members of an election are, 64 in all";
         await Wait.UntilAsync(
             async () => await dashboard.PageAsync("Members <span class=\"count\">251</span>", "… and 50 more") is var page
                 && Regex.IsMatch(page, $"(?s)>z-last</th>.*data-role=\"leader\">leader</span>.*data-fact=\"version\">{version}</span>")
-                && Regex.Count(page, $"title=\"{notAsked}\"") == 2 * (200 - 16)
+                && Regex.Count(page, $"title=\"{why}\"") == 2 * (200 - 16)
                 && !page.Contains("not been asked yet", StringComparison.Ordinal),
             "the leader's row with its version, and why others have none");
 
+        Assert.Empty(notAsked.Heard);
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
         Assert.Matches("<option value=\"z-last#[^\"]+\">z-last</option>", await visitor.FormsAsync());
@@ -54,20 +43,18 @@ public sealed class CrowdPageTests(ITestOutputHelper output)
         var picture = Pictures.Led("n5", 7, "14:03") with { Members = members };
         var verdict = Verdict.Of(picture, new FixedClock());
         Assert.Equal("n5 has led e since 14:03:00 UTC, but n0, n1 and 1 more fell silent.", verdict.Sentence);
-        Assert.StartsWith("1000 nodes (3 silent), ", Health.Of(picture, Course.Of(picture, new FixedClock()), now), StringComparison.Ordinal);
+        Assert.StartsWith("1000 nodes (3 silent), ", HealthLine.Of(picture, Course.Of(picture, new FixedClock()), now), StringComparison.Ordinal);
         Assert.InRange(members.Walks, 1, 10);
     }
 
     [Fact]
     public async Task An_open_page_at_rest_is_sent_next_to_nothing()
     {
-        using var folder = new LockFolder();
-        await using var store = new InProcessStore(BootClock.Instance);
         string[] elections = [.. Enumerable.Range(0, 3).Select(i => $"e{i}")];
         foreach (var election in elections)
-            await store.AcquireAsync(new Candidacy(election, new CandidateId("n0", "1"), TimeSpan.FromMinutes(5)), CancellationToken.None);
+            await Memory.AcquireAsync(new Candidacy(election, new CandidateId("n0", "1"), TimeSpan.FromMinutes(5)), CancellationToken.None);
         await BeatAsync();
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, store, $"LOCK_NAME={string.Join(',', elections)}");
+        var dashboard = await DashboardAsync(Memory, $"LOCK_NAME={string.Join(',', elections)}");
         await dashboard.PageAsync("each of the 3 elections has a leader");
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         await using var live = await dashboard.Http.GetStreamAsync("/live", limit.Token);
@@ -90,7 +77,7 @@ public sealed class CrowdPageTests(ITestOutputHelper output)
             foreach (var election in elections)
             {
                 for (var i = 0; i < 100; i++)
-                    await store.HeartbeatAsync(new Member(election, new CandidateId($"n{i}", "1"), Role.Follower, 0, null, 0), CancellationToken.None);
+                    await Memory.HeartbeatAsync(new Member(election, new CandidateId($"n{i}", "1"), Role.Follower, 0, null, 0), CancellationToken.None);
             }
         }
     }

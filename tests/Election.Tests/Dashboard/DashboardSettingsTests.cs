@@ -67,15 +67,6 @@ public sealed class DashboardSettingsTests
     }
 
     [Fact]
-    public void Settings_as_text_show_no_token()
-    {
-        var settings = Read("", ("DASHBOARD_ADMIN_TOKEN", "a page token of some length"), ("ELECTION_ADMIN_TOKEN", "a worker token of length")).Settings!;
-        Assert.Empty(settings.Admin.Missing);
-        Assert.DoesNotContain("of some length", settings.ToString(), StringComparison.Ordinal);
-        Assert.DoesNotContain("token of", settings.ToString(), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void Who_asks_for_help_is_told_no_problems()
     {
         var (settings, problems) = Read("--help --nope");

@@ -1,32 +1,24 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Nodes;
-using AspireElection.Stores.Files;
-using AspireElection.Timing;
-using AspireElection.Workers;
+using AspireElection.Tests.Core;
 
 namespace AspireElection.Dashboard;
 
 /// <summary>Who may run a drill from the page, on whom, and what is told of it.</summary>
-public sealed class DrillPageTests : IDisposable
+public sealed class DrillPageTests : PageFacts
 {
-    private const string PageToken = "the page's own token";
-    private const string WorkersToken = "the workers' own token";
     private const string NoDrill = "Drills <span class=\"count\">";
-
-    private readonly LockFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task A_resign_through_the_page_moves_the_seat_of_real_processes_and_is_listed_with_its_failover()
     {
-        await using var first = StartWorker("n1");
+        var first = StartWorker("n1");
         await Wait.UntilAsync(() => first.BecameLeader, "the first leads");
-        await using var second = StartWorker("n2");
-        await using var dashboard = await StartAsync();
+        var second = StartWorker("n2");
+        var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("All is well: n1 has led", "Members <span class=\"count\">2</span>");
         using var operatorOfAll = new Visitor(dashboard);
         Assert.Equal(HttpStatusCode.OK, await operatorOfAll.OpenAsync(PageToken));
@@ -56,9 +48,8 @@ public sealed class DrillPageTests : IDisposable
     [Fact]
     public async Task Who_merely_reaches_the_page_changes_nothing()
     {
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
-        await worker.LeadsAsync();
-        await using var dashboard = await StartAsync();
+        var worker = await LeaderAsync("--node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+        var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("All is well: n1 has led");
         using var operatorOfAll = new Visitor(dashboard);
         await operatorOfAll.OpenAsync(PageToken);
@@ -86,9 +77,8 @@ public sealed class DrillPageTests : IDisposable
     [Fact]
     public async Task A_form_that_is_sent_twice_is_one_drill_and_leads_back_to_the_range_that_was_shown()
     {
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n1 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
-        await worker.LeadsAsync();
-        await using var dashboard = await StartAsync();
+        await LeaderAsync("--node-id n1 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+        var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("All is well: n1 has led");
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
@@ -109,7 +99,7 @@ public sealed class DrillPageTests : IDisposable
     [Fact]
     public async Task Who_is_refused_is_led_back_to_the_page()
     {
-        await using var dashboard = await StartAsync();
+        var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
         Assert.Contains("<h1>Drills need the admin link of this dashboard.</h1>", (await visitor.SendAsync("resign")).Text, StringComparison.Ordinal);
         using var wrong = await visitor.Http.GetAsync("/admin?token=another");
@@ -126,7 +116,7 @@ public sealed class DrillPageTests : IDisposable
     [Fact]
     public async Task The_admin_link_works_once_and_its_key_opens_no_other_dashboard()
     {
-        await using var dashboard = await StartAsync();
+        var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
         using (var ahead = new HttpRequestMessage(HttpMethod.Get, $"/admin?token={PageToken}") { Headers = { { "Sec-Purpose", "prefetch;prerender" } } })
         using (var unused = await visitor.Http.SendAsync(ahead))
@@ -146,7 +136,7 @@ public sealed class DrillPageTests : IDisposable
         using var refused = await visitor.Http.PostAsync("/admin", none);
         Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
 
-        await using var another = await StartAsync();
+        var another = await AdminDashboardAsync();
         using var guest = new Visitor(another);
         Assert.Equal(HttpStatusCode.Forbidden, (await guest.SendAsync("resign", key: visitor.Key)).Status);
     }
@@ -157,8 +147,7 @@ public sealed class DrillPageTests : IDisposable
     [InlineData(null, WorkersToken, "without <code>DASHBOARD_ADMIN_TOKEN</code>")]
     public async Task Without_its_tokens_the_page_says_which_setting_to_give(string? page, string? workers, string told)
     {
-        await using var dashboard = await DashboardInProcess.StartAsync(
-            _folder.Path, null, $"DASHBOARD_ADMIN_TOKEN={page}", $"ELECTION_ADMIN_TOKEN={workers}");
+        var dashboard = await DashboardAsync(null, $"DASHBOARD_ADMIN_TOKEN={page}", $"ELECTION_ADMIN_TOKEN={workers}");
         using var visitor = new Visitor(dashboard);
         Assert.Contains(told, await dashboard.PageAsync(), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NotFound, await visitor.OpenAsync(page ?? ""));
@@ -169,16 +158,9 @@ public sealed class DrillPageTests : IDisposable
     public async Task Neither_a_page_nor_a_trace_shows_a_token()
     {
         var told = new ConcurrentQueue<string>();
-        using var listener = new ActivityListener
-        {
-            ShouldListenTo = source => source.Name is "Microsoft.AspNetCore" or "System.Net.Http",
-            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
-            ActivityStopped = activity => told.Enqueue($"{activity.DisplayName} {string.Join(' ', activity.TagObjects)}"),
-        };
-        ActivitySource.AddActivityListener(listener);
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
-        await worker.LeadsAsync();
-        await using var dashboard = await StartAsync();
+        using var listener = Spans.Listen(span => told.Enqueue($"{span.DisplayName} {string.Join(' ', span.TagObjects)}"), "Microsoft.AspNetCore", "System.Net.Http");
+        await LeaderAsync("--node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+        var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("All is well: n1 has led");
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
@@ -195,9 +177,8 @@ public sealed class DrillPageTests : IDisposable
     [Fact]
     public async Task A_wrong_token_of_the_workers_and_a_node_that_has_gone_are_told_in_one_line()
     {
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n1 --lease-duration 1m", "ELECTION_ADMIN_TOKEN=one that is another");
-        await worker.LeadsAsync();
-        await using var dashboard = await StartAsync();
+        var worker = await LeaderAsync("--node-id n1 --lease-duration 1m", "ELECTION_ADMIN_TOKEN=one that is another");
+        var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("All is well: n1 has led");
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
@@ -205,21 +186,20 @@ public sealed class DrillPageTests : IDisposable
         await dashboard.PageAsync("refused: its ELECTION_ADMIN_TOKEN is another one than this dashboard&#x27;s (401)");
 
         // What the store names is believed only where this machine's very node answers.
-        await using var store = new FileStore(_folder.Path, BootClock.Instance);
         var port = worker.Http.BaseAddress!.Port;
-        await JoinAsync("gone", "http://127.0.0.1:9");
-        await JoinAsync("away", "http://192.0.2.1:80");
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var away = new AnsweringPort(_ => "");
+        await JoinAsync("gone", $"http://{closed.LocalEndPoint}");
+        await JoinAsync("away", away.ForeignAddress);
         await JoinAsync("other", $"http://127.0.0.1:{port}");
         await dashboard.PageAsync(">gone</th>", ">away</th>", ">other</th>");
         foreach (var node in new[] { "gone", "away", "other" })
             Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("resign", node: $"{node}#1")).Status);
         await dashboard.PageAsync(
-            "127.0.0.1:9 refused the connection: nothing was sent",
-            "the address http://192.0.2.1:80 is none of this machine: nothing was sent",
+            $"{closed.LocalEndPoint} refused the connection: nothing was sent",
+            $"the address {away.ForeignAddress} is none of this machine: nothing was sent",
             $"at 127.0.0.1:{port} answers another node: nothing was sent");
-
-        Task JoinAsync(string node, string address) => store.HeartbeatAsync(
-            new Member("leader-election-demo", new CandidateId(node, "1"), Role.Follower, 0, address, 0), CancellationToken.None).AsTask();
     }
 
     [Theory]
@@ -236,11 +216,5 @@ public sealed class DrillPageTests : IDisposable
     [InlineData("ftp://127.0.0.1:5081", false)]
     [InlineData("127.0.0.1:5081", false)]
     [InlineData(null, false)]
-    public void Only_this_machine_is_asked(string? address, bool asked) => Assert.Equal(asked, NodeLine.Place(address) is not null);
-
-    private WorkerProcess StartWorker(string node) =>
-        new($"--lock-dir {_folder.Path} --node-id {node} --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
-
-    private Task<DashboardInProcess> StartAsync() => DashboardInProcess.StartAsync(
-        _folder.Path, null, $"DASHBOARD_ADMIN_TOKEN={PageToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+    public void Only_this_machine_is_asked(string? address, bool asked) => Assert.Equal(asked, NodeClient.Place(address) is not null);
 }

@@ -2,27 +2,20 @@ using System.Net.Sockets;
 using System.Text;
 using AspireElection.History;
 using AspireElection.Jobs;
-using AspireElection.Stores.Files;
-using AspireElection.Stores.InProcess;
-using AspireElection.Timing;
 using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
 /// <summary>What others may have written into the store, and whoever only listens, keep the page from nobody.</summary>
-public sealed class ForeignRecordsTests
+public sealed class ForeignRecordsTests : PageFacts
 {
-    private const string Election = "leader-election-demo";
-
     [Fact]
     public async Task Records_that_no_node_would_write_hide_no_other_and_show_as_text()
     {
-        using var folder = new LockFolder();
-        await using var store = new FileStore(folder.Path, BootClock.Instance);
-        var term = (await store.AcquireAsync(new Candidacy(Election, new CandidateId("n1", "1"), TimeSpan.FromMinutes(1)), CancellationToken.None)).Term;
+        var term = await LeadAsync(Files);
         await JoinAsync("n1");
         await JoinAsync("tomorrow");
-        var member = Directory.GetFiles(folder.Path, "*.member", SearchOption.AllDirectories)
+        var member = Directory.GetFiles(Folder, "*.member", SearchOption.AllDirectories)
             .Single(f => File.ReadAllText(f).Contains("tomorrow", StringComparison.Ordinal));
         var written = await File.ReadAllTextAsync(member);
         await File.WriteAllTextAsync(member, written.Replace($"{DateTimeOffset.UtcNow.Year}-", "9999-", StringComparison.Ordinal));
@@ -33,32 +26,28 @@ public sealed class ForeignRecordsTests
         await WriteAsync("empty", "{}");
         await WriteAsync("odd", """{"job":"odd","schedule":"on\u001b[2Jce\nnow","lastNode":"\u202Eevil","lastTerm":1,"state":"failed","lastError":"line\nnext\u202e"}""");
         await WriteAsync("odd" + PastRun.KeySuffix, """[null,{"started":"2026-01-01T00:00:00Z","node":"n\u0007","term":1,"outcome":"done"}]""");
-        await store.AppendAsync(term, Transition.Log, $$"""{"term":{{term.Token}},"node":"n1","at":"2026-01-01T00:00:00Z"}""", 10, CancellationToken.None);
+        await Files.AppendAsync(term, Transition.Log, $$"""{"term":{{term.Token}},"node":"n1","at":"2026-01-01T00:00:00Z"}""", 10, CancellationToken.None);
 
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path);
+        var dashboard = await DashboardAsync();
         var page = await dashboard.PageAsync(
             "n1 has led", ">whole</th>", ">bare</th>", ">odd</th>", ">tomorrow</th>", @"on\u001b[2Jce\u000anow", @"\u202eevil", "line&#xA;next\\u202e", @"on n\u0007, term ");
         Assert.Contains("Members <span class=\"count\">2</span>", page, StringComparison.Ordinal);
         Assert.Contains("but the job odd failed and tomorrow fell silent", page, StringComparison.Ordinal);
         Assert.DoesNotContain(page, c => char.IsControl(c) && c is not ('\n' or '\r' or '\t') || c == '\u202e');
 
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n2");
+        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {Folder} --node-id n2");
         Assert.Equal(200, (await worker.GetAsync("/jobs")).Status);
 
-        async Task JoinAsync(string node) => await store.HeartbeatAsync(new Member(Election, new CandidateId(node, "1"), Role.Follower, 0, null, 0), CancellationToken.None);
-
-        async Task WriteAsync(string job, string state) => await store.WriteAsync(term, JobState.KeyPrefix + job, state, CancellationToken.None);
+        async Task WriteAsync(string job, string state) => await Files.WriteAsync(term, JobState.KeyPrefix + job, state, CancellationToken.None);
     }
 
     [Fact]
     public async Task Thousands_of_jobs_make_no_endless_page_and_who_never_reads_loses_his_place()
     {
-        using var folder = new LockFolder();
-        await using var store = new InProcessStore(BootClock.Instance);
-        var term = (await store.AcquireAsync(new Candidacy(Election, new CandidateId("n1", "1"), TimeSpan.FromMinutes(1)), CancellationToken.None)).Term;
+        var term = await LeadAsync(Memory);
         for (var i = 0; i < 2000; i++)
-            await store.WriteAsync(term, $"{JobState.KeyPrefix}job-{i:0000}", new JobState { Job = "", Schedule = "once", State = i == 1999 ? "failed" : "done" }.ToJson(), CancellationToken.None);
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, store);
+            await Memory.WriteAsync(term, $"{JobState.KeyPrefix}job-{i:0000}", new JobState { Job = "", Schedule = "once", State = i == 1999 ? "failed" : "done" }.ToJson(), CancellationToken.None);
+        var dashboard = await DashboardAsync(Memory);
         var page = await dashboard.PageAsync("Jobs <span class=\"count\">2000</span>", "… and 1900 more", ">job-0000</th>", ">job-1999</th>");
         Assert.InRange(page.Length, 1, 400_000);
 
@@ -79,6 +68,6 @@ public sealed class ForeignRecordsTests
             "its place is free",
             within: TimeSpan.FromSeconds(60));
 
-        async Task WriteAsync(string job, JobState state) => await store.WriteAsync(term, JobState.KeyPrefix + job, state.ToJson(), CancellationToken.None);
+        async Task WriteAsync(string job, JobState state) => await Memory.WriteAsync(term, JobState.KeyPrefix + job, state.ToJson(), CancellationToken.None);
     }
 }

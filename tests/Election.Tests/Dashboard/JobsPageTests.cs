@@ -1,21 +1,16 @@
 using System.Text.RegularExpressions;
 using AspireElection.Jobs;
-using AspireElection.Stores.InProcess;
 using AspireElection.Timing;
-using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
 /// <summary>What the page tells of jobs.</summary>
-public sealed class JobsPageTests
+public sealed class JobsPageTests : PageFacts
 {
     [Fact]
     public async Task Jobs_are_shown_with_durations_progress_next_run_and_their_whole_error()
     {
-        using var folder = new LockFolder();
-        await using var store = new InProcessStore(BootClock.Instance);
-        var grant = await store.AcquireAsync(
-            new Candidacy("leader-election-demo", new CandidateId("n1", "1"), TimeSpan.FromMinutes(1)), CancellationToken.None);
+        var term = await LeadAsync(Memory);
         var now = BootClock.Instance.GetUtcNow();
         var error = $"relation <products> exists {new string('x', 3000)} end of it";
         await WriteAsync(new JobState
@@ -34,7 +29,7 @@ public sealed class JobsPageTests
         });
         await WriteAsync(new JobState { Job = "migrations", Schedule = "once", State = "failed", LastError = error, LastDurationMs = 1234, Runs = 1 });
         await WriteAsync(new JobState { Job = "overdue", Schedule = "every 1s", NextRun = now - TimeSpan.FromSeconds(5) });
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, store);
+        var dashboard = await DashboardAsync(Memory);
 
         var page = await dashboard.PageAsync(">reindex</th>", ">migrations</th>", "n1 has led leader-election-demo since");
         Assert.Contains("<progress class=\"progress\" max=\"100\" value=\"42\" aria-label=\"Progress of reindex\">42 %</progress>", page, StringComparison.Ordinal);
@@ -47,16 +42,13 @@ public sealed class JobsPageTests
         Assert.Matches("<span class=\"more\">\\s*due\\s*</span>", page);
         Assert.Contains("none planned", page, StringComparison.Ordinal);
 
-        ValueTask WriteAsync(JobState state) => store.WriteAsync(grant.Term, JobState.KeyPrefix + state.Job, state.ToJson(), CancellationToken.None);
+        ValueTask WriteAsync(JobState state) => Memory.WriteAsync(term, JobState.KeyPrefix + state.Job, state.ToJson(), CancellationToken.None);
     }
 
     [Fact]
     public async Task The_last_twenty_runs_are_bars_that_tell_what_came_of_them()
     {
-        using var folder = new LockFolder();
-        await using var store = new InProcessStore(BootClock.Instance);
-        var grant = await store.AcquireAsync(
-            new Candidacy("leader-election-demo", new CandidateId("n1", "1"), TimeSpan.FromMinutes(1)), CancellationToken.None);
+        var term = await LeadAsync(Memory);
         var now = BootClock.Instance.GetUtcNow();
         var runs = Enumerable.Range(0, 25).Select(i => new PastRun
         {
@@ -67,9 +59,9 @@ public sealed class JobsPageTests
             DurationMs = i,
             Error = i == 22 ? "no <space> left" : null,
         }).ToList();
-        await store.WriteAsync(grant.Term, "jobs/reindex", new JobState { Job = "reindex", Schedule = "every 1s", LastRun = now, Runs = 25 }.ToJson(), CancellationToken.None);
-        await store.WriteAsync(grant.Term, "jobs/reindex/runs", PastRun.ToJson(runs), CancellationToken.None);
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, store);
+        await Memory.WriteAsync(term, "jobs/reindex", new JobState { Job = "reindex", Schedule = "every 1s", LastRun = now, Runs = 25 }.ToJson(), CancellationToken.None);
+        await Memory.WriteAsync(term, "jobs/reindex/runs", PastRun.ToJson(runs), CancellationToken.None);
+        var dashboard = await DashboardAsync(Memory);
 
         var page = await dashboard.PageAsync("<legend class=\"unseen\">Last runs of reindex</legend>");
         Assert.Equal(20, Regex.Count(page, "<input type=\"radio\" name=\"runs-leader-election-demo-reindex\""));

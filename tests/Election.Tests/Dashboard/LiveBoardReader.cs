@@ -21,7 +21,7 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken limit) : IA
         if (kind == "board")
             _parts = [.. Patch.PartsOf(data)];
         else
-            Change(JsonDocument.Parse(data).RootElement);
+            Patched(_parts, data);
         return string.Concat(_parts);
     }
 
@@ -35,21 +35,23 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken limit) : IA
 
     public ValueTask DisposeAsync() => _events.DisposeAsync();
 
-    private void Change(JsonElement changes)
+    public static List<string> Patched(List<string> parts, string changes)
     {
-        foreach (var change in changes.EnumerateArray().Reverse())
+        foreach (var change in JsonDocument.Parse(changes).RootElement.EnumerateArray().Reverse())
         {
             var part = change[0].GetInt32();
             if (change[1].ValueKind == JsonValueKind.Array)
             {
-                _parts.RemoveRange(part, change[2].GetInt32());
-                _parts.InsertRange(part, change[1].EnumerateArray().Select(p => p.GetString()!));
+                parts.RemoveRange(part, change[2].GetInt32());
+                parts.InsertRange(part, change[1].EnumerateArray().Select(p => p.GetString()!));
             }
             else
             {
-                var old = _parts[part];
-                _parts[part] = $"{old[..change[2].GetInt32()]}{change[1].GetString()}{old[^change[3].GetInt32()..]}";
+                var old = parts[part];
+                parts[part] = $"{old[..change[2].GetInt32()]}{change[1].GetString()}{old[^change[3].GetInt32()..]}";
             }
         }
+
+        return parts;
     }
 }

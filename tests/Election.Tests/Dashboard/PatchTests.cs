@@ -1,4 +1,3 @@
-using System.Text.Json;
 using AspireElection.Dashboard.Live;
 
 namespace AspireElection.Dashboard;
@@ -34,23 +33,5 @@ public sealed class PatchTests
         Assert.InRange(Patch.Between(old, [.. old[1..], "new"]).Length, 1, 60);
     }
 
-    private static string[] Made(string[] old, string[] next)
-    {
-        var lines = old.ToList();
-        foreach (var change in JsonDocument.Parse(Patch.Between(old, next)).RootElement.EnumerateArray().Reverse())
-        {
-            var line = change[0].GetInt32();
-            if (change[1].ValueKind == JsonValueKind.Array)
-            {
-                lines.RemoveRange(line, change[2].GetInt32());
-                lines.InsertRange(line, change[1].EnumerateArray().Select(l => l.GetString()!));
-            }
-            else
-            {
-                lines[line] = $"{lines[line][..change[2].GetInt32()]}{change[1].GetString()}{lines[line][^change[3].GetInt32()..]}";
-            }
-        }
-
-        return [.. lines];
-    }
+    private static List<string> Made(string[] old, string[] next) => LiveBoardReader.Patched([.. old], Patch.Between(old, next));
 }

@@ -1,26 +1,18 @@
 using System.Net;
 using AspireElection.Dashboard.Nodes;
-using AspireElection.Stores.Files;
-using AspireElection.Timing;
-using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
 /// <summary>The page where others than the users of its machine reach it.</summary>
-public sealed class PublicPageTests : IDisposable
+public sealed class PublicPageTests : PageFacts
 {
     private const string Open = "ASPNETCORE_HTTP_PORTS=0";
-
-    private readonly LockFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task It_has_no_drills_and_asks_no_worker()
     {
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n1");
-        await worker.LeadsAsync();
-        await using var dashboard = await StartAsync("DASHBOARD_ADMIN_TOKEN=0123456789abcdef", "ELECTION_ADMIN_TOKEN=0123456789abcdef");
+        await LeaderAsync();
+        var dashboard = await StartAsync("DASHBOARD_ADMIN_TOKEN=0123456789abcdef", "ELECTION_ADMIN_TOKEN=0123456789abcdef");
         var page = await dashboard.PageAsync(
             "n1 has led", "so it is read-only.", "It asks no worker for version and round trip", "It is not asked: DASHBOARD_WORKER_HOSTS does not allow its host");
         Assert.DoesNotContain("Run a drill", page, StringComparison.Ordinal);
@@ -32,12 +24,9 @@ public sealed class PublicPageTests : IDisposable
     [Fact]
     public async Task It_asks_the_workers_that_it_is_allowed_to()
     {
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n1");
-        await worker.LeadsAsync();
-        await using var store = new FileStore(_folder.Path, BootClock.Instance);
-        await store.HeartbeatAsync(
-            new Member("leader-election-demo", new CandidateId("other", "1"), Role.Follower, 0, $"http://localhost:{worker.Http.BaseAddress!.Port}", 0), CancellationToken.None);
-        await using var dashboard = await StartAsync("DASHBOARD_WORKER_HOSTS=127.0.0.0/8");
+        var worker = await LeaderAsync();
+        await JoinAsync("other", $"http://localhost:{worker.Http.BaseAddress!.Port}");
+        var dashboard = await StartAsync("DASHBOARD_WORKER_HOSTS=127.0.0.0/8");
         var version = (await worker.JsonAsync("/election"))[0].GetProperty("version").GetString();
         await dashboard.PageAsync(
             "It asks the workers at 127.0.0.0/8 for", $"data-fact=\"version\">{version}</span>", "It is not asked: DASHBOARD_WORKER_HOSTS does not allow its host");
@@ -55,7 +44,7 @@ public sealed class PublicPageTests : IDisposable
     [InlineData("", false)]
     public async Task It_is_known_by_its_addresses_and_by_the_names_that_were_given(string host, bool known)
     {
-        await using var dashboard = await StartAsync("DASHBOARD_HOSTS=elections.example.org,*.inner.example");
+        var dashboard = await StartAsync("DASHBOARD_HOSTS=elections.example.org,*.inner.example");
         using var request = new HttpRequestMessage(HttpMethod.Get, "/health");
         request.Headers.TryAddWithoutValidation("Host", host);
         using var answer = await dashboard.Http.SendAsync(request);
@@ -78,12 +67,12 @@ public sealed class PublicPageTests : IDisposable
     {
         var settings = DashboardSettings.Read(
             ["--worker-hosts", "10.0.0.0/8,fd00::7,worker-1,*.workers.example", "--urls", "http://*:8080"], _ => null, [])!;
-        Assert.Equal(asked, NodeLine.Place(address, settings.ToPage()) is not null);
+        Assert.Equal(asked, NodeClient.Place(address, settings.ToPage()) is not null);
     }
 
     private async Task<DashboardInProcess> StartAsync(params string[] variables)
     {
-        var dashboard = await DashboardInProcess.StartAsync(_folder.Path, null, [Open, .. variables]);
+        var dashboard = await DashboardAsync(null, [Open, .. variables]);
         // It listens on every address: the test goes over this machine's own.
         dashboard.Http.BaseAddress = new Uri($"http://127.0.0.1:{dashboard.Http.BaseAddress!.Port}");
         return dashboard;

@@ -1,45 +1,33 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
 /// <summary>All faults one after the other, on real processes.</summary>
-public sealed class ScorecardTests
+public sealed class ScorecardTests : PageFacts
 {
     [Fact]
     public async Task A_test_of_the_failover_gives_a_card_with_each_fault()
     {
-        using var folder = new LockFolder();
-        const string token = "the workers' own token";
-        var workers = new List<WorkerProcess>();
-        try
-        {
-            for (var i = 1; i <= 3; i++)
-                workers.Add(new($"--lock-dir {folder.Path} --node-id n{i} --lease-duration 1s", $"ELECTION_ADMIN_TOKEN={token}"));
-            await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, null, "DASHBOARD_ADMIN_TOKEN=the page's own token", $"ELECTION_ADMIN_TOKEN={token}");
-            await dashboard.PageAsync("Members <span class=\"count\">3</span>", "has led");
-            using (var none = await dashboard.Http.GetAsync(new Uri("/scorecard.md", UriKind.Relative)))
-                Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
-            using var visitor = new Visitor(dashboard);
-            await visitor.OpenAsync("the page's own token");
-            Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("all")).Status);
-            // Another one would be a fault of this one.
-            Assert.Equal(HttpStatusCode.TooManyRequests, (await visitor.SendAsync("all")).Status);
+        for (var i = 1; i <= 3; i++)
+            StartWorker($"n{i}", lease: "1s");
+        var dashboard = await AdminDashboardAsync();
+        await dashboard.PageAsync("Members <span class=\"count\">3</span>", "has led");
+        using (var none = await dashboard.Http.GetAsync(new Uri("/scorecard.md", UriKind.Relative)))
+            Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
+        using var visitor = new Visitor(dashboard);
+        await visitor.OpenAsync(PageToken);
+        Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("all")).Status);
+        // Another one would be a fault of this one.
+        Assert.Equal(HttpStatusCode.TooManyRequests, (await visitor.SendAsync("all")).Status);
 
-            var card = "";
-            await Wait.UntilAsync(
-                async () => (card = await dashboard.Http.GetStringAsync("/scorecard.md")).Contains("| Kill the process |", StringComparison.Ordinal) && !card.Contains("goes on", StringComparison.Ordinal),
-                "the card is complete",
-                () => card,
-                TimeSpan.FromMinutes(3));
-            foreach (var fault in new[] { "Resign", "Pause renewals, 5 s", "Cut off from the store, 5 s", "Kill the process" })
-                Assert.True(Regex.IsMatch(card, $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d leads (again, )?in term …\d{{4}} \|$"), $"{fault}:\n{card}");
-        }
-        finally
-        {
-            foreach (var worker in workers)
-                await worker.DisposeAsync();
-        }
+        var card = "";
+        await Wait.UntilAsync(
+            async () => (card = await dashboard.Http.GetStringAsync("/scorecard.md")).Contains("| Kill the process |", StringComparison.Ordinal) && !card.Contains("goes on", StringComparison.Ordinal),
+            "the card is complete",
+            () => card,
+            TimeSpan.FromMinutes(3));
+        foreach (var fault in new[] { "Resign", "Pause renewals, 5 s", "Cut off from the store, 5 s", "Kill the process" })
+            Assert.True(Regex.IsMatch(card, $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d leads (again, )?in term …\d{{4}} \|$"), $"{fault}:\n{card}");
     }
 }

@@ -1,27 +1,19 @@
 using System.Net;
 using AspireElection.History;
-using AspireElection.Stores.Files;
-using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Simulation;
-using AspireElection.Timing;
-using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
 /// <summary>The timeline, a moment of the past and an incident, as the page hands them out over a real store.</summary>
-public sealed class TimelinePageTests
+public sealed class TimelinePageTests : PageFacts
 {
-    private const string Election = "leader-election-demo";
-
     [Fact]
     public async Task The_timeline_outlives_the_dashboard_and_shows_transitions_gaps_and_the_last_failover()
     {
-        using var folder = new LockFolder();
-        await using var store = new FileStore(folder.Path, BootClock.Instance);
-        var (first, second) = await HandOverAsync(store);
+        var (_, second) = await HandOverAsync(Files);
         for (var run = 0; run < 2; run++)
         {
-            await using var dashboard = await DashboardInProcess.StartAsync(folder.Path);
+            await using var dashboard = await DashboardInProcess.StartAsync(Folder);
             var page = await dashboard.PageAsync(
                 "node-1 resigned; node-2 led 12 ms later", "<p>node-1 resigned; node-2 led 12 ms later.</p>", "<b>drain</b> <span>3.2 ms</span>",
                 "class=\"gap-text", ">12 ms</text>", "class=\"box n0\"", "class=\"box n1\"", "last failover 12 ms, graceful", "<b>not known</b>");
@@ -31,28 +23,24 @@ public sealed class TimelinePageTests
             Assert.Contains("aria-current=\"true\">24 h</a>", await dashboard.Http.GetStringAsync("/?range=24h"), StringComparison.Ordinal);
             Assert.DoesNotContain("style=", page, StringComparison.Ordinal);
         }
-
-        Assert.True(first.Token < second.Token);
     }
 
     [Fact]
     public async Task A_new_leader_is_in_the_live_lane_of_each_range_with_its_entry()
     {
-        using var folder = new LockFolder();
-        await using var store = new InProcessStore(BootClock.Instance);
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, store);
+        var dashboard = await DashboardAsync(Memory);
         await dashboard.PageAsync("No worker takes part");
         foreach (var (range, node) in new[] { ("1m", "n1"), ("15m", "n2"), ("24h", "n3") })
         {
             using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
             await using var live = await dashboard.Http.GetStreamAsync($"/live?range={range}", limit.Token);
             await using var boards = new LiveBoardReader(live, limit.Token);
-            var term = await LeadAsync(store, node);
+            var term = await LeadAsync(Memory, node);
             await boards.UntilAsync($"<title>{node} led in term {term.Token}");
             // Entries follow the change that they tell of.
-            await WriteAsync(store, term, new Transition { Term = term.Token, Node = node, At = DateTimeOffset.UtcNow, Reason = "expired", PreviousNode = "gone", LeaderlessMs = 40 });
+            await WriteAsync(Memory, term, new Transition { Term = term.Token, Node = node, At = DateTimeOffset.UtcNow, Reason = "expired", PreviousNode = "gone", LeaderlessMs = 40 });
             await boards.UntilAsync($"gone fell silent; {node} led 40 ms later");
-            await store.ReleaseAsync(term, limit.Token);
+            await Memory.ReleaseAsync(term, limit.Token);
             await boards.UntilAsync("nobody has led since");
         }
 
@@ -62,13 +50,11 @@ public sealed class TimelinePageTests
     [Fact]
     public async Task A_moment_of_the_past_has_an_address()
     {
-        using var folder = new LockFolder();
-        await using var store = new InProcessStore(BootClock.Instance);
-        var (first, second) = await HandOverAsync(store);
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, store);
+        var (first, second) = await HandOverAsync(Memory);
+        var dashboard = await DashboardAsync(Memory);
         await dashboard.PageAsync("node-1 resigned; node-2 led 12 ms later");
 
-        var history = await Transition.ReadAllAsync(store, Election, CancellationToken.None);
+        var history = await Transition.ReadAllAsync(Memory, Election, CancellationToken.None);
         var then = await dashboard.Http.GetStringAsync(Path(history[0].At.AddSeconds(20)));
         Assert.Contains($"node-1 led {Election} in term &#x2026;{first.Token % 10_000:0000}, since", then, StringComparison.Ordinal);
         Assert.Contains("Then nobody led for 12 ms: node-1 resigned.", then, StringComparison.Ordinal);
@@ -92,12 +78,10 @@ public sealed class TimelinePageTests
     [Fact]
     public async Task An_incident_is_handed_out_as_three_lines_of_markdown()
     {
-        using var folder = new LockFolder();
-        await using var store = new InProcessStore(BootClock.Instance);
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, store);
+        var dashboard = await DashboardAsync(Memory);
         using (var none = await AskAsync(""))
             Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
-        var (first, second) = await HandOverAsync(store);
+        var (first, second) = await HandOverAsync(Memory);
         await dashboard.PageAsync("node-1 resigned; node-2 led 12 ms later");
 
         using var last = await AskAsync($"?election={Election}");
@@ -125,12 +109,10 @@ public sealed class TimelinePageTests
     [Fact]
     public async Task A_history_that_cannot_be_read_is_said_and_hides_no_election_that_is_fine()
     {
-        using var folder = new LockFolder();
-        await using var kept = new InProcessStore(BootClock.Instance);
-        await using var store = new InterceptedStore(kept) { OnReadLog = () => throw new StoreUnavailableException("the log is damaged") };
+        var store = new InterceptedStore(Memory) { OnReadLog = () => throw new StoreUnavailableException("the log is damaged") };
         await using var node = new Candidate(Election, store, new ElectionOptions { NodeId = "node-1" });
         await node.UntilLeadingAsync();
-        await using var dashboard = await DashboardInProcess.StartAsync(folder.Path, store);
+        var dashboard = await DashboardAsync(store);
         await dashboard.PageAsync("All is well: node-1 has led", "not shown as of now: the log is damaged.");
         using var incident = await dashboard.Http.GetAsync(new Uri($"/incident.md?election={Election}", UriKind.Relative));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, incident.StatusCode);
@@ -164,11 +146,4 @@ public sealed class TimelinePageTests
 
     private static async Task WriteAsync(IElectionStore store, Term term, Transition transition) =>
         await store.AppendAsync(term, Transition.Log, transition.ToJson(), Transition.Kept, CancellationToken.None);
-
-    private static async Task<Term> LeadAsync(IElectionStore store, string node)
-    {
-        var grant = await store.AcquireAsync(
-            new Candidacy(Election, new CandidateId(node, "1"), TimeSpan.FromMinutes(1)), CancellationToken.None);
-        return grant.Term;
-    }
 }

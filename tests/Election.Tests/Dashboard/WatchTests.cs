@@ -1,6 +1,5 @@
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
-using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -8,18 +7,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace AspireElection.Dashboard;
 
 /// <summary>How often the dashboard asks the store, and what of the answers it renders the page for at once.</summary>
-public sealed class WatchTests
+public sealed class WatchTests : PageFacts
 {
-    private const string Election = "e";
-
     private int _lists;
     private int _histories;
 
     [Fact]
     public async Task A_history_that_cannot_be_read_is_asked_for_once_a_second_and_told_once()
     {
-        await using var kept = new InProcessStore(BootClock.Instance);
-        await using var store = Counted(kept);
+        var store = Counted(Memory);
         store.OnReadLog += () => throw new StoreUnavailableException("the log is damaged");
         await LeadAsync(store);
         await WatchAsync(store, async (watch, changed) =>
@@ -42,8 +38,7 @@ public sealed class WatchTests
     [Fact]
     public async Task What_is_read_again_and_is_the_same_renders_no_page_and_a_renewal_of_a_long_lease_none_either()
     {
-        await using var kept = new InProcessStore(BootClock.Instance);
-        await using var store = Counted(kept);
+        var store = Counted(Memory);
         var term = await LeadAsync(store);
         await AppendAsync(12);
         await WatchAsync(store, async (watch, changed) =>
@@ -75,12 +70,12 @@ public sealed class WatchTests
     };
 
     /// <summary>Watches until all has been read once, and what was new is told.</summary>
-    private async Task WatchAsync(InterceptedStore store, Func<ElectionWatch, Pulse, Task> test)
+    private async Task WatchAsync(InterceptedStore store, Func<ElectionWatch, ChangeSignal, Task> test)
     {
-        var changed = new Pulse();
-        var attention = new Attention(BootClock.Instance);
-        attention.Look();
-        var watch = new ElectionWatch(Election, "memory", BootClock.Instance, changed, attention, NullLogger.Instance);
+        var changed = new ChangeSignal();
+        var viewers = new Viewers(BootClock.Instance, TimeSpan.FromMinutes(5));
+        viewers.Look();
+        var watch = new ElectionWatch(Election, "memory", BootClock.Instance, changed, viewers, NullLogger.Instance);
         using var stop = new CancellationTokenSource();
         var running = watch.RunAsync(store, stop.Token);
         try
@@ -101,11 +96,5 @@ public sealed class WatchTests
     {
         var from = Volatile.Read(ref _lists);
         return Wait.UntilAsync(() => Volatile.Read(ref _lists) >= from + times, $"the members are read {times} times more");
-    }
-
-    private static async Task<Term> LeadAsync(InterceptedStore store)
-    {
-        var grant = await store.AcquireAsync(new Candidacy(Election, new CandidateId("n1", "1"), TimeSpan.FromMinutes(1)), CancellationToken.None);
-        return grant.Term;
     }
 }

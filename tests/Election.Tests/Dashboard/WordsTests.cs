@@ -131,7 +131,7 @@ public sealed class WordsTests
         Assert.Equal(0, Replay.OfLast(Course.Of(odd, new FixedClock()))!.TotalMs);
     }
 
-    private static string HealthOf(ElectionPicture picture) => Health.Of(picture, Course.Of(picture, new FixedClock()), FixedClock.Now);
+    private static string HealthOf(ElectionPicture picture) => HealthLine.Of(picture, Course.Of(picture, new FixedClock()), FixedClock.Now);
 
     private static string Report(ElectionPicture picture)
     {

@@ -11,13 +11,13 @@ internal sealed class DrillList(Watches watches)
     private const int MostUnderWay = 8;
 
     private readonly Lock _gate = new();
-    private ImmutableList<Drill> _drills = [];
+    private ImmutableList<DrillRun> _drills = [];
     private int _count;
 
-    public IReadOnlyList<Drill> All => Volatile.Read(ref _drills);
+    public IReadOnlyList<DrillRun> All => Volatile.Read(ref _drills);
 
     /// <summary>Null where too many are under way: a seat that is watched for many measures none.</summary>
-    public Drill? TryAdd(Drill drill)
+    public DrillRun? TryAdd(DrillRun drill)
     {
         lock (_gate)
         {
@@ -31,14 +31,14 @@ internal sealed class DrillList(Watches watches)
             Volatile.Write(ref _drills, kept);
         }
 
-        watches.Changed.Beat();
+        watches.Changed.Raise();
         return drill;
     }
 
-    public void Replace(Drill drill)
+    public void Replace(DrillRun drill)
     {
         lock (_gate)
             Volatile.Write(ref _drills, [.. _drills.Select(d => d.Number == drill.Number ? drill : d)]);
-        watches.Changed.Beat();
+        watches.Changed.Raise();
     }
 }

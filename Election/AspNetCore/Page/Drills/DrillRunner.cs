@@ -8,7 +8,7 @@ namespace AspireElection.Dashboard.Drills;
 
 /// <summary>Has a node suffer what was ordered, and measures how the seat goes on.</summary>
 internal sealed class DrillRunner(
-    PageSettings settings, Watches watches, DrillList list, NodeLine line, TimeProvider clock, IHostApplicationLifetime lifetime)
+    PageSettings settings, Watches watches, DrillList list, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestLease = TimeSpan.FromSeconds(1);
@@ -22,7 +22,7 @@ internal sealed class DrillRunner(
             ? picture.Members.FirstOrDefault(m => m.Id == id) is { } member ? (id, member.Address) : ((CandidateId, string?)?)null
             : leader is null ? null : (new CandidateId(leader.NodeId, leader.Incarnation), leader.Address);
         var before = leader ?? picture.Vacancy?.Last;
-        if (list.TryAdd(new Drill
+        if (list.TryAdd(new DrillRun
         {
             At = clock.GetUtcNow(),
             Election = order.Election,
@@ -41,7 +41,7 @@ internal sealed class DrillRunner(
             Refuse(drill, order.Node is null ? "nobody leads" : "this member has left");
         else if (settings.OwnNode?.Invoke(order.Election) is { } own)
             await OrderOwnAsync(drill, own, node, order.Job, picture.LeaseLength);
-        else if (NodeLine.Place(address) is not { } place)
+        else if (NodeClient.Place(address) is not { } place)
             Refuse(drill, $"the address {address ?? "(none)"} is none of this machine: nothing was sent");
         else if (await ProblemAtAsync(place, order.Election, node) is { } problem)
             Refuse(drill, $"{problem}: nothing was sent");
@@ -60,7 +60,7 @@ internal sealed class DrillRunner(
     {
         try
         {
-            var answers = await line.AskAsync(place, NodeLine.Long, lifetime.ApplicationStopping);
+            var answers = await nodes.AskAsync(place, NodeClient.Long, lifetime.ApplicationStopping);
             return answers.Any(a => a.IsOf(election, node)) ? null : $"at {place.Authority} answers another node";
         }
         catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
@@ -70,7 +70,7 @@ internal sealed class DrillRunner(
     }
 
     /// <summary>In an application of its own, the page orders something of this very node alone.</summary>
-    private async Task OrderOwnAsync(Drill drill, Candidate own, CandidateId node, string? job, TimeSpan lease)
+    private async Task OrderOwnAsync(DrillRun drill, Candidate own, CandidateId node, string? job, TimeSpan lease)
     {
         if (own.Id != node)
             Refuse(drill, $"use the page of {node.NodeId}: this one is that of {own.Id.NodeId}");
@@ -89,9 +89,9 @@ internal sealed class DrillRunner(
         return Task.FromResult<string?>(null);
     }
 
-    private void Obey(Drill drill) => list.Replace(drill with { State = DrillState.Obeyed, Note = $"{drill.Node} runs it; how it ends stands among the jobs" });
+    private void Obey(DrillRun drill) => list.Replace(drill with { State = DrillState.Obeyed, Note = $"{drill.Node} runs it; how it ends stands among the jobs" });
 
-    private async Task RunJobAsync(Drill drill, Uri place, CandidateId node, string job)
+    private async Task RunJobAsync(DrillRun drill, Uri place, CandidateId node, string job)
     {
         if (await ProblemOfAsync(place, drill, $"jobs/{Uri.EscapeDataString(job)}/run", node) is { } problem)
             Refuse(drill, problem);
@@ -103,7 +103,7 @@ internal sealed class DrillRunner(
     /// <param name="give">Gives the order; null where the node obeys.</param>
     /// <param name="isLeader">Whether the node leads.</param>
     /// <param name="lease">Of the election.</param>
-    private async Task CallAsync(Drill drill, Func<string, Task<string?>> give, bool isLeader, TimeSpan lease)
+    private async Task CallAsync(DrillRun drill, Func<string, Task<string?>> give, bool isLeader, TimeSpan lease)
     {
         lease = lease < ShortestLease ? ShortestLease : lease;
         var limit = (drill.For ?? TimeSpan.Zero) + (isLeader ? 2 * lease : TimeSpan.Zero) + Slack;
@@ -128,15 +128,15 @@ internal sealed class DrillRunner(
         Refuse(drill, problem);
 
         // What was seen counts once the answer is known, so that a drill which was refused has no result.
-        async Task EndAsync(Task<Drill> end) => list.Replace(await end);
+        async Task EndAsync(Task<DrillRun> end) => list.Replace(await end);
     }
 
     /// <summary>Null where the node obeys, or may: a killed one may not come to answer.</summary>
-    private async Task<string?> ProblemOfAsync(Uri place, Drill drill, string order, CandidateId node)
+    private async Task<string?> ProblemOfAsync(Uri place, DrillRun drill, string order, CandidateId node)
     {
         try
         {
-            return await line.OrderAsync(place, drill.Election, order, node, settings.Admin.Workers!, lifetime.ApplicationStopping) switch
+            return await nodes.OrderAsync(place, drill.Election, order, node, settings.Admin.Workers!, lifetime.ApplicationStopping) switch
             {
                 HttpStatusCode.Accepted => null,
                 HttpStatusCode.Conflict => "refused: it does not lead (409)",
@@ -159,7 +159,7 @@ internal sealed class DrillRunner(
         }
     }
 
-    private async Task<Drill> WatchAsync(Drill drill, long sent, TimeSpan limit, CancellationToken refused)
+    private async Task<DrillRun> WatchAsync(DrillRun drill, long sent, TimeSpan limit, CancellationToken refused)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(refused, lifetime.ApplicationStopping);
         try
@@ -173,7 +173,7 @@ internal sealed class DrillRunner(
                     return drill with { State = DrillState.Changed, Next = leader };
                 if (passed >= limit)
                     return drill with { State = DrillState.Unchanged, Note = Unchanged(picture, drill, passed) };
-                await Pulse.WaitAsync(change, limit - passed, end.Token);
+                await ChangeSignal.WaitAsync(change, limit - passed, end.Token);
             }
         }
         catch (OperationCanceledException)
@@ -183,7 +183,7 @@ internal sealed class DrillRunner(
         }
     }
 
-    private static string Unchanged(ElectionPicture picture, Drill drill, TimeSpan passed) => picture switch
+    private static string Unchanged(ElectionPicture picture, DrillRun drill, TimeSpan passed) => picture switch
     {
         { Trouble: not null } => "unknown: the store does not answer the dashboard",
         { Leader: { } leader } => $"the leader stayed: {leader.NodeId}, term {leader.Term}",
@@ -191,7 +191,7 @@ internal sealed class DrillRunner(
         _ => $"nobody leads after {Texts.Duration(passed)}",
     };
 
-    private void Refuse(Drill drill, string why) => list.Replace(drill with { State = DrillState.Refused, Note = why });
+    private void Refuse(DrillRun drill, string why) => list.Replace(drill with { State = DrillState.Refused, Note = why });
 
     private static string Describe(Exception exception, Uri place) => exception switch
     {

@@ -7,14 +7,14 @@ namespace AspireElection.Dashboard.Drills;
 /// <summary>A drill for people.</summary>
 internal static class DrillWords
 {
-    public static string Title(Drill drill) => drill switch
+    public static string Title(DrillRun drill) => drill switch
     {
         { For: { } length } => $"{drill.Kind.Title}, {length.TotalSeconds:0} s",
         { Job: { } job } => $"{drill.Kind.Title}: {job}",
         _ => drill.Kind.Title,
     };
 
-    public static string Result(Drill drill) => drill switch
+    public static string Result(DrillRun drill) => drill switch
     {
         { State: DrillState.Asked } => "asking the node…",
         { State: DrillState.Watched } => "accepted; watching the seat…",
@@ -24,7 +24,7 @@ internal static class DrillWords
     };
 
     /// <summary>As it stands in the history, which comes a moment after the next leader was seen.</summary>
-    public static string Leaderless(Drill drill, IReadOnlyList<ElectionPicture> pictures) =>
+    public static string Leaderless(DrillRun drill, IReadOnlyList<ElectionPicture> pictures) =>
         drill.Next is { } next
         && pictures.FirstOrDefault(p => p.Election == drill.Election) is { } picture
         && PlacedTransition.Place(picture.History, picture.Leader, DateTimeOffset.MaxValue).LastOrDefault(t => t.Transition.Term == next.Term) is { } placed

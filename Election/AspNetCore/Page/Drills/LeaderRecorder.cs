@@ -7,7 +7,7 @@ namespace AspireElection.Dashboard.Drills;
 /// Asks all nodes of an election many times a second whether they lead. An answer says what was so at some moment between question and answer, and
 /// who says yes twice in a term led in between: so only what is certain counts.
 /// </summary>
-internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places, NodeLine line, TimeProvider clock)
+internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places, NodeClient nodes, TimeProvider clock)
 {
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(50);
 
@@ -53,7 +53,7 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places,
             try
             {
                 var sent = clock.GetTimestamp();
-                var answers = await line.AskAsync(place, NodeLine.Short, stopping);
+                var answers = await nodes.AskAsync(place, NodeClient.Short, stopping);
                 if (answers.FirstOrDefault(a => a.Election == election) is { LedTerm: { } term } leader)
                     Leads(leader.InstanceId, term, sent, clock.GetTimestamp());
                 await Task.Delay(s_period, clock, stopping);

@@ -7,7 +7,7 @@ namespace AspireElection.Dashboard.Drills;
 
 /// <summary>Tests the failover of an election: has its leaders suffer all faults, one after the other, and keeps what came of that.</summary>
 internal sealed class Scorecards(
-    PageSettings settings, Watches watches, DrillList list, DrillRunner runner, NodeLine line, TimeProvider clock, IHostApplicationLifetime lifetime)
+    PageSettings settings, Watches watches, DrillList list, DrillRunner runner, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
 {
     /// <summary>Where the last one is found.</summary>
     public const string Path = "scorecard.md";
@@ -64,7 +64,7 @@ internal sealed class Scorecards(
                 await SettleAsync(election);
                 card = card with { Rows = [.. card.Rows, await SufferAsync(election, kind, places)] };
                 _cards[election] = card;
-                watches.Changed.Beat();
+                watches.Changed.Raise();
             }
         }
         catch (OperationCanceledException)
@@ -74,7 +74,7 @@ internal sealed class Scorecards(
         finally
         {
             _cards[election] = card with { IsOver = true };
-            watches.Changed.Beat();
+            watches.Changed.Raise();
         }
     }
 
@@ -88,7 +88,7 @@ internal sealed class Scorecards(
             var (picture, now) = (watches.Of(election), clock.GetUtcNow());
             if (picture is { Trouble: null, Leader: { } leader } && now - leader.Since > picture.LeaseLength * Rest && picture.HasOthers(leader, now) && picture.SilentSince(leader) is null)
                 return;
-            watches.Attention.Look();
+            watches.Viewers.Look();
             await Task.Delay(TimeSpan.FromMilliseconds(200), clock, limit.Token);
         }
     }
@@ -99,17 +99,17 @@ internal sealed class Scorecards(
         var term = picture.Leader?.Term ?? 0;
         // Longer than the lease: else its leader may keep the seat.
         var seconds = DrillKind.Seconds.FirstOrDefault(s => s > picture.LeaseLength.TotalSeconds * 1.5, DrillKind.Seconds[^1]);
-        places.UnionWith(picture.Members.Select(m => NodeLine.Place(m.Address)).OfType<Uri>());
-        var recorder = new LeaderRecorder(election, [.. places], line, clock);
+        places.UnionWith(picture.Members.Select(m => NodeClient.Place(m.Address)).OfType<Uri>());
+        var recorder = new LeaderRecorder(election, [.. places], nodes, clock);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
         var recording = recorder.RunAsync(stop.Token);
         try
         {
             await Task.WhenAny(recorder.Saw, Task.Delay(s_firstSight, clock, lifetime.ApplicationStopping));
             await runner.RunAsync(new DrillOrder(election, kind, null, kind.Lasts ? TimeSpan.FromSeconds(seconds) : null, SentForms.NewNumber()));
-            Drill? drill;
+            DrillRun? drill;
             while ((drill = list.All.FirstOrDefault(d => d.Election == election && d.TermBefore == term && d.Kind == kind)) is { State: DrillState.Asked or DrillState.Watched })
-                await Pulse.WaitAsync(watches.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
+                await ChangeSignal.WaitAsync(watches.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
             // Who was cut off may come back, and believe that it leads.
             await Task.Delay(kind.Lasts ? TimeSpan.FromSeconds(seconds) : picture.LeaseLength, clock, lifetime.ApplicationStopping);
             return new(

@@ -20,8 +20,8 @@ internal sealed class LiveBoard(
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(50);
 
-    private readonly Pulse _rendered = new();
-    private readonly Pulse _lookers = new();
+    private readonly ChangeSignal _rendered = new();
+    private readonly ChangeSignal _lookers = new();
     private Rendering? _newest;
     private int _looking;
 
@@ -39,7 +39,7 @@ internal sealed class LiveBoard(
             var seen = Volatile.Read(ref _newest);
             var next = _rendered.Next;
             var sent = long.MinValue;
-            _lookers.Beat();
+            _lookers.Raise();
             while (true)
             {
                 await next.WaitAsync(cancellationToken);
@@ -83,12 +83,12 @@ internal sealed class LiveBoard(
                 continue;
             }
 
-            watches.Attention.Look();
+            watches.Viewers.Look();
             var change = watches.Changed.Next;
             try
             {
                 Volatile.Write(ref _newest, new Rendering(await RenderAsync(), clock.GetUtcNow(), _newest));
-                _rendered.Beat();
+                _rendered.Raise();
             }
             catch (Exception exception)
             {
@@ -97,7 +97,7 @@ internal sealed class LiveBoard(
             }
 
             await Task.Delay(Burst, clock, stoppingToken);
-            await Pulse.WaitAsync(Task.WhenAny(change, looker), Period, stoppingToken);
+            await ChangeSignal.WaitAsync(Task.WhenAny(change, looker), Period, stoppingToken);
         }
     }
 

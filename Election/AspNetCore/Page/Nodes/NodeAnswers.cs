@@ -8,7 +8,7 @@ namespace AspireElection.Dashboard.Nodes;
 /// What the nodes say of themselves beyond what the store tells: version and round trip. Each is asked at its own address
 /// every few seconds, and only while somebody looks.
 /// </summary>
-internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeLine line, TimeProvider clock) : BackgroundService
+internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
     /// <summary>How many members of an election are asked, besides its leader.</summary>
     public const int MostOfElection = 16;
@@ -22,11 +22,8 @@ internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeLi
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(3);
 
     /// <summary>The page is rendered each second for who follows it, and once for who does not.</summary>
-    private static readonly TimeSpan Attention = TimeSpan.FromSeconds(5);
-
-    private readonly Pulse _lookers = new();
+    private readonly Viewers _viewers = new(clock, TimeSpan.FromSeconds(5));
     private Round _round = new(new Dictionary<Uri, Heard>(), new HashSet<Uri>());
-    private long _lookedAt = long.MinValue;
 
     /// <summary>What is known of a member; that somebody wants to know makes the nodes be asked.</summary>
     public NodeView Of(Member member)
@@ -34,9 +31,8 @@ internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeLi
         // Nodes of an application of its own have no address at which they would say more.
         if (settings.OwnNode is not null)
             return new(null, null);
-        Volatile.Write(ref _lookedAt, clock.GetTimestamp());
-        _lookers.Beat();
-        if (NodeLine.Place(member.Address, settings) is not { } place)
+        _viewers.Look();
+        if (NodeClient.Place(member.Address, settings) is not { } place)
             return new(null, member.Address is null ? "This node has no address" : $"It is not asked: {PageSettings.WorkerHosts} does not allow its host");
         var round = Volatile.Read(ref _round);
         if (!round.Heard.TryGetValue(place, out var heard))
@@ -52,9 +48,7 @@ internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeLi
         {
             while (true)
             {
-                var looker = _lookers.Next;
-                if (!IsLookedAt)
-                    await looker.WaitAsync(stoppingToken);
+                await _viewers.UntilLookedAtAsync(stoppingToken);
                 await AskAllAsync(stoppingToken);
                 await Task.Delay(Period, clock, stoppingToken);
             }
@@ -64,8 +58,6 @@ internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeLi
             // The host stops: no failure.
         }
     }
-
-    private bool IsLookedAt => Volatile.Read(ref _lookedAt) is > long.MinValue and var at && clock.GetElapsedTime(at) < Attention;
 
     private async Task AskAllAsync(CancellationToken stoppingToken)
     {
@@ -82,13 +74,13 @@ internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeLi
         Volatile.Write(ref _round, new Round(heard, Places(pictures.SelectMany(p => p.Members)).Except(places).ToHashSet()));
     }
 
-    private IEnumerable<Uri> Places(IEnumerable<Member> members) => members.Select(m => NodeLine.Place(m.Address, settings)).OfType<Uri>().Distinct();
+    private IEnumerable<Uri> Places(IEnumerable<Member> members) => members.Select(m => NodeClient.Place(m.Address, settings)).OfType<Uri>().Distinct();
 
     private async Task<Heard> AskAsync(Uri place, CancellationToken cancellationToken)
     {
         try
         {
-            return new(await line.AskAsync(place, NodeLine.Short, cancellationToken), null);
+            return new(await nodes.AskAsync(place, NodeClient.Short, cancellationToken), null);
         }
         catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
         {

@@ -7,7 +7,7 @@ namespace AspireElection.Dashboard.Watching;
 /// Keeps the newest picture of one election, looking into the store as somebody who is no member. The page shows the
 /// picture and never waits for the store.
 /// </summary>
-internal sealed class ElectionWatch(string election, string kind, TimeProvider clock, Pulse changed, Attention attention, ILogger logger)
+internal sealed class ElectionWatch(string election, string kind, TimeProvider clock, ChangeSignal changed, Viewers viewers, ILogger logger)
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReadPeriod = TimeSpan.FromSeconds(1);
@@ -31,7 +31,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
     private readonly Lock _gate = new();
     private readonly BoundedRead _reads = new(Bound);
     private readonly BoundedRead _historyReads = new(Bound);
-    private readonly Pulse _leaderChanged = new();
+    private readonly ChangeSignal _leaderChanged = new();
     private readonly SeenHistory _history = new();
     private ElectionPicture _picture = new(election, kind);
     private bool _seatSeen;
@@ -62,7 +62,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         }
 
         if (isNews)
-            changed.Beat();
+            changed.Raise();
     }
 
     private async Task ObserveAsync(IElectionStore store, CancellationToken stopping)
@@ -81,7 +81,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
                     var leader = Picture.Leader?.Term;
                     Take(p => p.With(sighting, clock), ref _seatTrouble, ref _seatSeen);
                     if (Picture.Leader?.Term != leader)
-                        _leaderChanged.Beat();
+                        _leaderChanged.Raise();
                     limit.CancelAfter(UntilOverdue());
                 }
             }
@@ -120,7 +120,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
 
             try
             {
-                await attention.PauseAsync(ReadPeriod, stopping);
+                await viewers.PauseAsync(ReadPeriod, stopping);
             }
             catch (OperationCanceledException)
             {
@@ -152,7 +152,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
 
             try
             {
-                await Pulse.WaitAsync(change, pause, stopping);
+                await ChangeSignal.WaitAsync(change, pause, stopping);
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)
             {
@@ -178,7 +178,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         }
 
         if (isNews)
-            changed.Beat();
+            changed.Raise();
     }
 
     /// <summary>
@@ -233,7 +233,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         }
 
         if (isNews)
-            changed.Beat();
+            changed.Raise();
     }
 
     private void Fail(Exception exception, ref string? trouble)
@@ -251,7 +251,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         }
 
         if (isNews)
-            changed.Beat();
+            changed.Raise();
     }
 
     private async Task PauseAsync(TimeSpan pause, CancellationToken stopping)

@@ -14,15 +14,15 @@ internal sealed class Watches : BackgroundService
         PageSettings settings, Func<string, IElectionStore> storeOf, TimeProvider clock, ILogger<Watches> logger)
     {
         _storeOf = storeOf;
-        Attention = new Attention(clock);
-        _watches = [.. settings.Elections.Select(e => new ElectionWatch(e, settings.KindOf(e), clock, Changed, Attention, logger))];
+        Viewers = new Viewers(clock, TimeSpan.FromSeconds(30));
+        _watches = [.. settings.Elections.Select(e => new ElectionWatch(e, settings.KindOf(e), clock, Changed, Viewers, logger))];
     }
 
     /// <summary>Somebody looks at the page: the store is asked as often as it changes. Else each application with a page would ask it each second for ever.</summary>
-    public Attention Attention { get; }
+    public Viewers Viewers { get; }
 
-    /// <summary>Beats when a picture has changed.</summary>
-    public Pulse Changed { get; } = new();
+    /// <summary>Raised when a picture has changed.</summary>
+    public ChangeSignal Changed { get; } = new();
 
     public IReadOnlyList<ElectionPicture> Pictures => [.. _watches.Select(w => w.Picture)];
 

@@ -1,7 +1,7 @@
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>A drill and what came of it; never changed, only replaced.</summary>
-internal sealed record Drill
+internal sealed record DrillRun
 {
     /// <summary>Counts from one in the life of this dashboard.</summary>
     public int Number { get; init; }

@@ -2,19 +2,18 @@ using AspireElection.Timing;
 
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Whether somebody looks at the page, or has a moment ago.</summary>
-internal sealed class Attention(TimeProvider clock)
+/// <summary>Whether somebody looks at the page, or has a moment ago: a look counts for <paramref name="lasts"/>.</summary>
+internal sealed class Viewers(TimeProvider clock, TimeSpan lasts)
 {
-    private static readonly TimeSpan s_lasts = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_rest = TimeSpan.FromSeconds(15);
 
-    private readonly Pulse _looks = new();
+    private readonly ChangeSignal _looks = new();
     private long _until = long.MinValue;
 
     public void Look()
     {
-        Volatile.Write(ref _until, clock.After(s_lasts));
-        _looks.Beat();
+        Volatile.Write(ref _until, clock.After(lasts));
+        _looks.Raise();
     }
 
     /// <summary>Goes on at once while somebody looks.</summary>
@@ -36,6 +35,6 @@ internal sealed class Attention(TimeProvider clock)
         if (clock.GetTimestamp() < Volatile.Read(ref _until))
             await Task.Delay(pause, clock, stopping);
         else
-            await Pulse.WaitAsync(look, s_rest, stopping);
+            await ChangeSignal.WaitAsync(look, s_rest, stopping);
     }
 }

@@ -11,7 +11,7 @@ namespace AspireElection.Dashboard.Nodes;
 /// addresses, so one is believed only where it is this machine's own or was allowed, no redirect and no proxy leads elsewhere,
 /// and time and size of an answer are bounded.
 /// </summary>
-internal sealed class NodeLine : IDisposable
+internal sealed class NodeClient : IDisposable
 {
     private const int LongestAnswer = 256 * 1024;
 

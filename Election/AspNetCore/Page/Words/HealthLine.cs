@@ -4,7 +4,7 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Words;
 
 /// <summary>How an election is, in one plain line: <c>3 nodes, node-2 has led since 14:03, last failover 12 ms, graceful</c>.</summary>
-internal static class Health
+internal static class HealthLine
 {
     public static string Of(ElectionPicture picture, Course course, DateTimeOffset now)
     {

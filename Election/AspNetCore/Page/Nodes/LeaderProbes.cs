@@ -6,7 +6,7 @@ namespace AspireElection.Dashboard.Nodes;
 /// Asks leaders whether they are there, twice a second while somebody looks. The store tells of a leader that died only when its lease has run
 /// out, and never when it died.
 /// </summary>
-internal sealed class LeaderCalls(PageSettings settings, Watches watches, NodeLine line, TimeProvider clock) : BackgroundService
+internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
     private const int Most = 64;
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(500);
@@ -20,9 +20,9 @@ internal sealed class LeaderCalls(PageSettings settings, Watches watches, NodeLi
         {
             while (true)
             {
-                await watches.Attention.UntilLookedAtAsync(stoppingToken);
-                var places = watches.Pictures.Where(p => NodeLine.Place(p.Leader?.Address, settings) is not null).Take(Most)
-                    .GroupBy(p => NodeLine.Place(p.Leader!.Address, settings)!);
+                await watches.Viewers.UntilLookedAtAsync(stoppingToken);
+                var places = watches.Pictures.Where(p => NodeClient.Place(p.Leader?.Address, settings) is not null).Take(Most)
+                    .GroupBy(p => NodeClient.Place(p.Leader!.Address, settings)!);
                 await Task.WhenAll(places.Select(p => AskAsync(p.Key, [.. p], stoppingToken)).Append(Task.Delay(s_period, clock, stoppingToken)));
             }
         }
@@ -35,7 +35,7 @@ internal sealed class LeaderCalls(PageSettings settings, Watches watches, NodeLi
     private async Task AskAsync(Uri place, ElectionPicture[] led, CancellationToken stoppingToken)
     {
         var sentAt = clock.GetUtcNow();
-        var answer = await line.CallAsync(place, stoppingToken);
+        var answer = await nodes.CallAsync(place, stoppingToken);
         foreach (var picture in led)
             watches.Called(picture.Election, picture.Leader!.Term, sentAt, answer);
     }
