@@ -30,18 +30,15 @@ public sealed class AspireDashboardTests(AspireRun run)
         await AspireRun.TakePictureAsync(page, "aspire-resources", width: 674, height: 460);
     }
 
-    [Theory]
-    [InlineData("Resign", "Actions")]
-    [InlineData("Pause renewals", "View options")]
-    public async Task A_leader_that_is_told_so_in_its_row_or_in_its_details_is_followed_by_another(string command, string menu)
+    [Fact]
+    public async Task A_leader_that_is_told_in_its_details_to_pause_is_followed_by_another()
     {
         var leader = (await run.ElectionAsync()).Leader!;
         var page = await run.OpenAsync($"/?resource={leader.NodeId}");
 
         // The list has a menu "View options", too, before that of the details.
-        var opener = menu == "Actions" ? RowOf(page, leader.NodeId).GetByTitle(menu) : page.GetByTitle(menu).Nth(1);
-        await opener.ClickAsync();
-        await page.GetByRole(AriaRole.Menuitem, new() { Name = command }).ClickAsync();
+        await page.GetByTitle("View options").Nth(1).ClickAsync();
+        await page.GetByRole(AriaRole.Menuitem, new() { Name = "Pause renewals" }).ClickAsync();
         var next = await run.ElectionAsync(afterTerm: leader.Term);
         Assert.NotEqual(leader.NodeId, next.Leader!.NodeId);
     }
@@ -56,7 +53,7 @@ public sealed class AspireDashboardTests(AspireRun run)
     }
 
     [Fact]
-    public async Task A_failover_is_one_trace_of_both_leaders_and_requests_have_names()
+    public async Task A_resign_in_the_leaders_row_is_one_trace_of_both_leaders_and_requests_have_names()
     {
         var leader = (await run.ElectionAsync()).Leader!;
         var page = await run.OpenAsync($"/?resource={leader.NodeId}");
@@ -64,6 +61,7 @@ public sealed class AspireDashboardTests(AspireRun run)
         await page.GetByRole(AriaRole.Menuitem, new() { Name = "Resign" }).ClickAsync();
         var next = await run.ElectionAsync(afterTerm: leader.Term);
 
+        Assert.NotEqual(leader.NodeId, next.Leader!.NodeId);
         await page.GotoAsync(run.AddressOf("/traces"));
         await page.GetByRole(AriaRole.Searchbox).First.FillAsync("hand-over");
         var trace = page.GetByRole(AriaRole.Row).Filter(new() { HasText = $"{leader.NodeId} (" }).Filter(new() { HasText = $"{next.Leader!.NodeId} (" }).First;

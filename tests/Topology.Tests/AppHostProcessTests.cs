@@ -6,10 +6,7 @@ public sealed class AppHostProcessTests
     private static readonly Dictionary<string, string> s_plain = [];
 
     [Theory]
-    [InlineData("--store floppy", "--store floppy")]
-    [InlineData("--replicas 0", "--replicas 0")]
     [InlineData("--replicas three", "--replicas three")]
-    [InlineData("--servers cloud", "--servers cloud")]
     [InlineData("--store", "--store")]
     [InlineData("-x=1", "-x=1: Aspire reads no value of a flag with one dash; allowed: --x=1")]
     [InlineData("--AppHost:Theirs -x=1 --store floppy", "--store floppy")]
@@ -26,11 +23,11 @@ public sealed class AppHostProcessTests
     [Fact]
     public async Task Wrong_flags_are_all_reported_at_once()
     {
-        using var host = new AppHostProcess(s_plain, "--store", "floppy", "--replicas", "-1", "--servers=cloud");
+        using var host = new AppHostProcess(s_plain, "--store", "floppy", "--replicas", "0", "--servers=cloud");
         await host.WaitForExitAsync(TimeSpan.FromSeconds(30));
 
         Assert.Equal(2, host.ExitCode);
-        Assert.Equal(3, host.Errors.Count(l => l.Length > 0));
+        Assert.Equal(["--store floppy", "--replicas 0", "--servers cloud"], host.Errors.Where(l => l.Length > 0).Select(l => l.Split(':')[0]));
     }
 
     [Fact]
@@ -54,9 +51,10 @@ public sealed class AppHostProcessTests
     [Fact]
     public async Task The_printed_links_lead_to_both_pages_past_any_proxy_and_one_of_them_opens_the_drills()
     {
-        using var opener = new PageOpener();
-        // Nothing listens there.
-        const string proxy = "http://127.0.0.1:1";
+        using var opener = new StandInPrograms();
+        opener.Add("xdg-open", "");
+        using var refusing = new AnsweringPort(_ => AnsweringPort.Http("502 Bad Gateway"));
+        var proxy = refusing.Address;
         var environment = new Dictionary<string, string>
         {
             ["HTTP_PROXY"] = proxy,
@@ -70,7 +68,9 @@ public sealed class AppHostProcessTests
         await host.AddressAsync("worker");
         var page = await host.AddressAsync("dashboard");
         var admin = await host.AddressAsync("dashboard-admin");
-        await opener.OpenedAsync($"{page}/", await host.AddressAsync("aspire"));
+        string[] pages = [$"{page}/", await host.AddressAsync("aspire")];
+        await Wait.UntilTrueAsync("both pages are opened, once each", TimeSpan.FromSeconds(60), () =>
+            opener.CallsOf("xdg-open") is var opened && opened.Order().SequenceEqual(pages.Order()) ? null : string.Join(' ', opened));
 
         Assert.Matches($"^{page}/admin\\?token=[0-9a-f]{{32}}$", admin);
         using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false }) { Timeout = TimeSpan.FromSeconds(5) };

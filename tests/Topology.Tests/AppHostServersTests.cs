@@ -9,7 +9,7 @@ public sealed class AppHostServersTests
     [Fact]
     public async Task An_engine_that_answers_but_runs_nothing_leaves_the_servers_to_the_machine_or_the_election_to_files()
     {
-        using var engines = new StandInEngine();
+        using var engines = new StandInPrograms();
         engines.Add("docker", Refusing);
         engines.Add("podman", "info) exit 1 ;;");
         using var host = Start(engines, "--servers", "auto");
@@ -22,7 +22,7 @@ public sealed class AppHostServersTests
     [Fact]
     public async Task Containers_that_are_asked_for_and_do_not_run_end_it_with_code_2_and_one_line()
     {
-        using var engines = new StandInEngine();
+        using var engines = new StandInPrograms();
         engines.Add("docker", Refusing);
         engines.Add("podman", Refusing);
         using var host = Start(engines, "--servers", "containers");
@@ -38,7 +38,7 @@ public sealed class AppHostServersTests
     [Fact]
     public async Task Aspire_is_told_the_engine_that_runs_containers()
     {
-        using var engines = new StandInEngine();
+        using var engines = new StandInPrograms();
         engines.Add("docker", Refusing);
         engines.Add("podman", "");
         using var host = Start(engines, "--servers", "auto");
@@ -52,7 +52,7 @@ public sealed class AppHostServersTests
     [Fact]
     public async Task Without_an_engine_and_without_servers_it_elects_through_files_and_says_why()
     {
-        using var engines = new StandInEngine();
+        using var engines = new StandInPrograms();
         engines.Add("docker", Refusing);
         engines.Add("setpriv", "*) exit 1 ;;");
         using var host = new AppHostProcess(
@@ -72,7 +72,7 @@ public sealed class AppHostServersTests
     [Fact]
     public async Task A_server_that_ends_while_the_workers_wait_for_it_is_told()
     {
-        using var programs = new StandInEngine();
+        using var programs = new StandInPrograms();
         programs.Add("redis-server", "*) exit 3 ;;");
         using var host = Start(programs, "--servers", "local");
 
@@ -80,7 +80,7 @@ public sealed class AppHostServersTests
         Assert.EndsWith("its console log is in the Aspire dashboard. To go on without it: --store file", line, StringComparison.Ordinal);
     }
 
-    private static AppHostProcess Start(StandInEngine engines, params string[] args) =>
+    private static AppHostProcess Start(StandInPrograms engines, params string[] args) =>
         new(new Dictionary<string, string> { ["PATH"] = engines.Path }, args);
 
     private static Task<string> LineAsync(AppHostProcess host, string beginning) =>

@@ -7,7 +7,7 @@ namespace AspireElection.Topology.Tests;
 public sealed class ContainerEngineTests : IDisposable
 {
     private static readonly string[][] s_trials = [["example/redis:1", "--version"], ["example/postgres:1", "--version"]];
-    private readonly StandInEngine engines = new();
+    private readonly StandInPrograms engines = new();
     private readonly StringWriter said = new();
 
     [Theory]

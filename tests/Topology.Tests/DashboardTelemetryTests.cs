@@ -4,15 +4,16 @@ using System.Text.Json;
 namespace AspireElection.Topology.Tests;
 
 /// <summary>Asks the real Aspire dashboard what the workers have sent it. In each run Dashboard.Tests looks at the same in a browser.</summary>
-[Collection(nameof(DashboardHost))]
-public sealed class DashboardTelemetryTests(DashboardHost host)
+public sealed class DashboardTelemetryTests
 {
     [Fact, Trait("Run", "all")]
     public async Task The_dashboard_has_logs_traces_and_metrics_of_every_worker()
     {
-        using var http = new HttpClient { BaseAddress = host.Dashboard, Timeout = TimeSpan.FromSeconds(5) };
+        var open = new Dictionary<string, string> { ["ASPIRE_DASHBOARD_UNSECURED_ALLOW_ANONYMOUS"] = "true", ["ASPIRE_DASHBOARD_API_ENABLED"] = "true" };
+        using var host = new AppHostProcess(open, "--store", "redis");
+        using var http = new HttpClient { BaseAddress = new Uri(await host.AddressAsync("aspire")), Timeout = TimeSpan.FromSeconds(5) };
 
-        await VisitEachReplicaAsync(http, host.Worker);
+        await VisitEachReplicaAsync(http, new Uri(await host.AddressAsync("worker")));
 
         await AskAsync(http, "api/telemetry/resources", "three workers with logs, traces and metrics", resources =>
             resources.EnumerateArray().Count(r => r.GetProperty("displayName").GetString() is "worker-1" or "worker-2" or "worker-3"
@@ -23,6 +24,8 @@ public sealed class DashboardTelemetryTests(DashboardHost host)
             traces.GetRawText().Contains("\"AspireElection\"", StringComparison.Ordinal));
         await AskAsync(http, "api/telemetry/logs", "a log record of the election", logs =>
             logs.GetRawText().Contains("AspireElection", StringComparison.Ordinal));
+        host.Send(Signal.Terminate);
+        await host.WaitForExitAsync(TimeSpan.FromSeconds(15));
     }
 
     /// <summary>A follower does little that would be a trace until someone asks it something.</summary>

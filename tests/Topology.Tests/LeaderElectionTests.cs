@@ -27,7 +27,7 @@ public sealed class LeaderElectionTests
         var migrated = await MigrationsAsync(topology, before);
 
         var stop = await topology.Application.ResourceCommands.ExecuteCommandAsync(
-            RunningTopology.ResourceIdOf(leader), KnownResourceCommands.StopCommand);
+            leader.NodeId, KnownResourceCommands.StopCommand);
         Assert.True(stop.Success, stop.Message);
         var after = await topology.AgreeAsync(replicas: 2, afterTerm: leader.Term);
 
@@ -62,7 +62,7 @@ public sealed class LeaderElectionTests
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");
         var victim = (await topology.AgreeAsync(replicas: 3)).First(v => !v.IsLeader);
-        var id = RunningTopology.ResourceIdOf(victim);
+        var id = victim.NodeId;
 
         var exited = WaitForStateAsync(topology, id, s => KnownResourceStates.TerminalStates.Contains(s));
         LinuxProcess.Send(ProcessesOf(victim), Signal.Kill);

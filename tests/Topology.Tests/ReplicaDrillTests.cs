@@ -1,7 +1,3 @@
-using System.Collections.Concurrent;
-using System.Net;
-using System.Net.Sockets;
-using System.Text;
 using AspireElection.AspNetCore.Orders;
 using AspireElection.Resources;
 
@@ -21,7 +17,7 @@ public sealed class ReplicaDrillTests
     [InlineData("Welcome!", "is no worker: nothing was sent")]
     public async Task A_port_that_somebody_else_has_by_now_is_asked_for_nothing(string answer, string problem)
     {
-        using var port = new HearingPort(answer);
+        using var port = Replica(answer);
         Assert.EndsWith(problem, await ResignAsync(port), StringComparison.Ordinal);
         Assert.StartsWith("GET /_election ", Assert.Single(port.Heard), StringComparison.Ordinal);
         Assert.DoesNotContain(port.Heard, h => h.Contains(Token, StringComparison.Ordinal));
@@ -31,7 +27,7 @@ public sealed class ReplicaDrillTests
     public async Task The_replica_itself_is_shown_that_its_token_is_known_and_is_not_told_it()
     {
         const string number = "0123456789abcdef0123456789abcdef";
-        using var port = new HearingPort(Itself, number);
+        using var port = Replica(Itself, number);
         Assert.Null(await ResignAsync(port));
         Assert.Equal(["GET /_election", "GET /_election/e/number", "POST /_election/e/resign"], port.Heard.Select(h => string.Join(' ', h.Split(' ').Take(2))));
         Assert.DoesNotContain(port.Heard, h => h.Contains(Token, StringComparison.Ordinal));
@@ -42,7 +38,7 @@ public sealed class ReplicaDrillTests
     [Fact]
     public async Task A_replica_that_wants_the_token_itself_is_told_nothing()
     {
-        using var port = new HearingPort(Itself);
+        using var port = Replica(Itself);
         Assert.Equal("n1 is of an older version, or has no token: update it", await ResignAsync(port));
         Assert.DoesNotContain(port.Heard, h => h.StartsWith("POST", StringComparison.Ordinal) || h.Contains(Token, StringComparison.Ordinal));
     }
@@ -71,50 +67,14 @@ public sealed class ReplicaDrillTests
         Assert.EndsWith("its lease is longer, and it stays the leader", pause.Description, StringComparison.Ordinal);
     }
 
-    private static Task<string?> ResignAsync(HearingPort port)
+    private static Task<string?> ResignAsync(AnsweringPort port)
     {
         var replica = new MemberSeen("n1", "aaaaaaaa", port.Address, "leader", 7, DateTimeOffset.UnixEpoch);
         return new WorkersElection("e", null, [replica]).DrillAsync(replica, "resign", Token, CancellationToken.None);
     }
 
-    /// <summary>A port of this machine that answers each GET alike, takes each POST, and remembers both.</summary>
-    private sealed class HearingPort : IDisposable
-    {
-        private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-
-        public HearingPort(string answer, string number = "")
-        {
-            _listener.Start();
-            _ = AnswerAsync(answer, number);
-        }
-
-        public string Address => $"http://{_listener.LocalEndpoint}";
-
-        public ConcurrentQueue<string> Heard { get; } = [];
-
-        public void Dispose() => _listener.Dispose();
-
-        private async Task AnswerAsync(string about, string number)
-        {
-            try
-            {
-                while (true)
-                {
-                    using var client = await _listener.AcceptTcpClientAsync();
-                    await using var stream = client.GetStream();
-                    var buffer = new byte[4096];
-                    var heard = Encoding.ASCII.GetString(buffer, 0, await stream.ReadAsync(buffer));
-                    Heard.Enqueue(heard);
-                    var answer = heard.Contains("/number ", StringComparison.Ordinal) ? number : about;
-                    await stream.WriteAsync(Encoding.ASCII.GetBytes(heard.StartsWith("GET ", StringComparison.Ordinal)
-                        ? $"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {answer.Length}\r\n\r\n{answer}"
-                        : "HTTP/1.1 202 Accepted\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"));
-                }
-            }
-            catch (Exception exception) when (exception is SocketException or ObjectDisposedException or InvalidOperationException)
-            {
-                // The test is over.
-            }
-        }
-    }
+    /// <summary>Answers each GET alike, and takes each POST.</summary>
+    private static AnsweringPort Replica(string about, string number = "") => new(heard => heard.StartsWith("GET ", StringComparison.Ordinal)
+        ? AnsweringPort.Http("200 OK", heard.Contains("/number ", StringComparison.Ordinal) ? number : about)
+        : AnsweringPort.Http("202 Accepted"));
 }

@@ -29,13 +29,13 @@ internal static class ResignCheck
     }
 
     private static Task<ExecuteCommandResult> RunAsync(RunningTopology topology, ElectionView replica, string command) =>
-        topology.Application.ResourceCommands.ExecuteCommandAsync(RunningTopology.ResourceIdOf(replica), command);
+        topology.Application.ResourceCommands.ExecuteCommandAsync(replica.NodeId, command);
 
     private static Task<ResourceEvent> ShowsAsync(RunningTopology topology, ElectionView replica, string role, long term) =>
         topology.Application.ResourceNotifications.WaitForResourceAsync(
             // By the name of them all: Aspire knows no replica by its id here.
             "worker",
-            e => e.ResourceId == RunningTopology.ResourceIdOf(replica) && ValueOf(e, "election.role") == role && ValueOf(e, "election.term") == $"{term}"
+            e => e.ResourceId == replica.NodeId && ValueOf(e, "election.role") == role && ValueOf(e, "election.term") == $"{term}"
                 // Only a leader can be told to resign, and only once Aspire has found it healthy.
                 && StateOf(e, "resign") == (role == "leader" ? ResourceCommandState.Enabled : ResourceCommandState.Disabled)).WaitAsync(TimeSpan.FromSeconds(30));
 

@@ -59,8 +59,6 @@ internal sealed class RunningTopology : IAsyncDisposable
             return (wanted(jobs) ? jobs : null, string.Join(" | ", jobs.AsEnumerable()));
         });
 
-    public static string ResourceIdOf(ElectionView replica) => replica.NodeId;
-
     public async ValueTask DisposeAsync()
     {
         http.Dispose();
