@@ -33,6 +33,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         var workers = new Dictionary<string, WorkerProcess>();
         foreach (var id in (string[])["n1", "n2", "n3"])
             workers[id] = processes.Own(Start(kind, election, id, $"--replace-dead {reason == "died"} --replace-disconnected {reason == "disconnected"}"));
+        await Task.WhenAll(processes.Select(p => p.ListensAsync()));
         await Wait.UntilAsync(async () => (await store.ListAsync(election, default)).Count == 3, "three members");
         var first = (await CompleteAsync(store, election, 1))[0];
         Assert.Equal(("first", 0, null, null), (first.Reason, first.PreviousTerm, first.PreviousNode, first.LeaderlessMs));
