@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using AspireElection.Benchmarks.Parts;
 using AspireElection.Benchmarks.Report;
 
 namespace AspireElection.Benchmarks;
@@ -11,7 +12,7 @@ internal sealed class Bench(Options options, CancellationToken stop)
     private readonly double _loadBefore = MachineFacts.Load();
     private readonly IReadOnlyList<IPart> _parts =
     [
-        .. Parts.All.Where(p => options.Only.Count > 0 ? options.Only.Contains(p.Name) : p.IsQuick || !options.Quick),
+        .. Catalogue.All.Where(p => options.Only.Count > 0 ? options.Only.Contains(p.Name) : p.IsQuick || !options.Quick),
     ];
 
     public async Task<int> RunAsync()
@@ -21,6 +22,8 @@ internal sealed class Bench(Options options, CancellationToken stop)
         var findings = await FindingsAsync(run, servers);
         Write(findings);
         Console.WriteLine(Sheet.Page(findings));
+        if (!options.Quick && options.Only.Count == 0)
+            Console.WriteLine(FiguresTable.Of(findings).Text);
         var worse = options.Quick && !stop.IsCancellationRequested ? await CompareAsync(findings, servers) : [];
         foreach (var broken in run.Broken.Concat(worse))
             Console.Error.WriteLine($"WRONG: {broken}");

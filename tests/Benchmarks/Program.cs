@@ -1,16 +1,24 @@
 using System.Runtime.InteropServices;
 using AspireElection.Benchmarks;
+using AspireElection.Benchmarks.Contenders;
+using AspireElection.Benchmarks.Parts;
+using AspireElection.Benchmarks.Report;
 
-if (args is [var word, .. var rest] && Parts.Children.TryGetValue(word, out var child))
+// What this program does as a child of itself.
+switch (args)
 {
-    await child(rest);
-    return 0;
+    case [ContenderCommand.Word, .. var rest]:
+        ContenderCommand.Run(rest);
+        return 0;
+    case [EmptyWebApplication.Word]:
+        EmptyWebApplication.Run();
+        return 0;
 }
 
 Options options;
 try
 {
-    options = Options.Parse(args, [.. Parts.All.Select(p => p.Name)]);
+    options = Options.Parse(args, [.. Catalogue.All.Select(p => p.Name)]);
     if (options.CommitTable)
         return CommitTable.Copy(options.Only);
 }

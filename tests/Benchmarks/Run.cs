@@ -15,7 +15,7 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
     /// <summary>Under two minutes in all: fewer rounds, and only what has a peer.</summary>
     public bool Quick { get; } = quick;
 
-    /// <summary>How often each thing is done.</summary>
+    /// <summary>How often each thing is done at most.</summary>
     public int Rounds { get; } = rounds;
 
     /// <summary>The servers that all parts share, each started when it is first asked for.</summary>
@@ -50,6 +50,20 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
             // A part that is measured again, because it failed the first time, counts once.
             _figures.RemoveAll(f => f.Name == figure.Name);
             _figures.Add(figure with { Part = _part });
+        }
+    }
+
+    /// <summary>What fails here does not cost the figures of the others.</summary>
+    public async Task TryAsync(string name, Func<Task> measure)
+    {
+        try
+        {
+            await measure();
+        }
+        catch (Exception exception) when (!Stop.IsCancellationRequested)
+        {
+            CannotMeasure(name, "its measurement failed");
+            Breaks($"{name}: {exception.Message}");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using AspireElection.Stores.Tests.Servers;
+using Npgsql;
 using StackExchange.Redis;
 
 namespace AspireElection.Benchmarks;
@@ -8,11 +9,12 @@ namespace AspireElection.Benchmarks;
 internal sealed class Servers : IAsyncDisposable
 {
     private readonly Lock _gate = new();
-    private readonly List<RealServer> _started = [];
+    private readonly List<IAsyncDisposable> _started = [];
+    private readonly Lazy<DirectoryInfo> _folder = new(() => Directory.CreateTempSubdirectory("bench-"));
     private Task<RedisServer>? _redis;
     private Task<PostgresServer>? _postgres;
     private Task<EtcdServer>? _etcd;
-    private Task<(KubernetesServer Server, string Folder)>? _kubernetes;
+    private Task<KubernetesServer>? _kubernetes;
 
     public Task<RedisServer> RedisAsync() => Once(ref _redis, () => new RedisServer());
 
@@ -22,13 +24,20 @@ internal sealed class Servers : IAsyncDisposable
     /// <summary>With its usual times: no lease below two seconds.</summary>
     public Task<EtcdServer> EtcdAsync() => Once(ref _etcd, EtcdServer.WithUsualTimes);
 
-    /// <summary>The kubeconfig of an API server without a cluster; null where the machine has no program that starts one.</summary>
-    public async Task<string?> KubernetesAsync()
+    /// <summary>An API server without a cluster.</summary>
+    public Task<KubernetesServer> KubernetesAsync() => _kubernetes ??= StartedKubernetesAsync();
+
+    /// <summary>The file by which a client reaches the API server through that port.</summary>
+    public string Kubeconfig(int port) => KubernetesServer.Kubeconfig(NewFolder(), port);
+
+    public string NewFolder() => _folder.Value.CreateSubdirectory(Path.GetRandomFileName()).FullName;
+
+    /// <summary>The connection string of a database in which nobody has left anything.</summary>
+    public async Task<string> NewDatabaseAsync()
     {
-        if (KubernetesServer.Program is null)
-            return null;
-        var (server, folder) = await (_kubernetes ??= StartedKubernetesAsync());
-        return KubernetesServer.Kubeconfig(folder, server.Port);
+        var (server, name) = (await PostgresAsync(), $"bench_{Guid.NewGuid():N}");
+        await server.QueryAsync($"CREATE DATABASE {name}");
+        return new NpgsqlConnectionStringBuilder(server.ConnectionString) { Database = name }.ConnectionString;
     }
 
     /// <summary>Of those that were started.</summary>
@@ -55,22 +64,18 @@ internal sealed class Servers : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_kubernetes is not null)
-        {
-            var (kubernetes, folder) = await _kubernetes;
-            await kubernetes.DisposeAsync();
-            Directory.Delete(folder, recursive: true);
-        }
-
         foreach (var server in _started)
             await server.DisposeAsync();
+        if (_folder.IsValueCreated)
+            _folder.Value.Delete(recursive: true);
     }
 
-    private static async Task<(KubernetesServer Server, string Folder)> StartedKubernetesAsync()
+    private async Task<KubernetesServer> StartedKubernetesAsync()
     {
         var server = new KubernetesServer();
+        _started.Add(server);
         await server.InitializeAsync();
-        return (server, Directory.CreateTempSubdirectory("bench-").FullName);
+        return server;
     }
 
     /// <summary>Groups that run side by side ask at one time.</summary>

@@ -12,6 +12,6 @@ internal static class Numbers
         { } number when Math.Abs(number) >= 100 => number.ToString("0", CultureInfo.InvariantCulture),
         { } number when Math.Abs(number) >= 10 => number.ToString("0.#", CultureInfo.InvariantCulture),
         { } number when Math.Abs(number) >= 1 => number.ToString("0.##", CultureInfo.InvariantCulture),
-        { } number => number.ToString("0.####", CultureInfo.InvariantCulture),
+        { } number => number.ToString("0.###", CultureInfo.InvariantCulture),
     };
 }

@@ -33,16 +33,6 @@ internal static class Progress
             Write(text);
     }
 
-    public static void Show(int done, int of)
-    {
-        lock (s_gate)
-        {
-            if (done * 10 >= of && of > 0)
-                s_partEstimate = Stopwatch.GetElapsedTime(s_partBeganAt) / done * of;
-            Write(string.Create(CultureInfo.InvariantCulture, $"round {done} of {of}"));
-        }
-    }
-
     /// <summary>A line that stays.</summary>
     public static void Tell(string line)
     {
@@ -51,12 +41,6 @@ internal static class Progress
             Blank();
             Console.Error.WriteLine(line);
         }
-    }
-
-    public static void Clear()
-    {
-        lock (s_gate)
-            Blank();
     }
 
     private static void Blank()

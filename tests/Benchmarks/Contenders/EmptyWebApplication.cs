@@ -1,0 +1,20 @@
+using Microsoft.AspNetCore.Builder;
+using StackExchange.Redis;
+
+namespace AspireElection.Benchmarks.Contenders;
+
+/// <summary>What <c>dotnet new web</c> makes; with an unused client of Redis where a server is named. It ends with its standard input.</summary>
+internal static class EmptyWebApplication
+{
+    public const string Word = "web";
+    public const string Address = "http://127.0.0.1:0";
+
+    public static void Run()
+    {
+        using var client = Environment.GetEnvironmentVariable(ContenderCommand.Connection) is { Length: > 0 } redis ? ConnectionMultiplexer.Connect(redis) : null;
+        var web = WebApplication.CreateBuilder().Build();
+        web.MapGet("/", () => "Hello World!");
+        _ = web.RunAsync(Address);
+        Console.In.ReadToEnd();
+    }
+}

@@ -1,0 +1,44 @@
+using Hangfire;
+using Hangfire.PostgreSql;
+
+namespace AspireElection.Benchmarks.Contenders;
+
+/// <summary>A server of Hangfire on PostgreSQL; whoever runs the one job leads.</summary>
+/// <param name="connection">The database.</param>
+/// <param name="lease">After how long a job that nobody has looked after is free again.</param>
+internal sealed class HangfireContender(string connection, TimeSpan lease) : IContender
+{
+    private readonly PostgreSqlStorage _storage = new(
+        new Hangfire.PostgreSql.Factories.NpgsqlConnectionFactory(connection, new PostgreSqlStorageOptions()),
+        new PostgreSqlStorageOptions
+        {
+            InvisibilityTimeout = lease,
+            UseSlidingInvisibilityTimeout = true,
+            EnableLongPolling = true,
+            QueuePollInterval = TimeSpan.FromSeconds(1),
+        });
+
+    private BackgroundJobServer? _server;
+
+    public Task StandAsync()
+    {
+        var known = _storage.GetMonitoringApi().GetStatistics();
+        if (known.Enqueued + known.Processing == 0)
+            new BackgroundJobClient(_storage).Enqueue(() => LeadAsync(CancellationToken.None));
+        _server = new BackgroundJobServer(new BackgroundJobServerOptions { WorkerCount = 1, StopTimeout = TimeSpan.Zero }, _storage);
+        return Task.CompletedTask;
+    }
+
+    public Task ResignAsync()
+    {
+        _server!.SendStop();
+        return _server.WaitForShutdownAsync(CancellationToken.None);
+    }
+
+    /// <summary>Public, because Hangfire calls nothing else.</summary>
+    public static async Task LeadAsync(CancellationToken stopping)
+    {
+        Stamps.SayLeads();
+        await Task.Delay(Timeout.Infinite, stopping);
+    }
+}

@@ -1,0 +1,45 @@
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+
+namespace AspireElection.Benchmarks.Contenders;
+
+/// <summary>A host of the library with one job on PostgreSQL.</summary>
+internal sealed class JobContender(NpgsqlDataSource database, string seat, TimeSpan lease) : IContender
+{
+    private IHost? _host;
+
+    public async Task StandAsync()
+    {
+        _host?.Dispose();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Logging.ClearProviders();
+        builder.Services.AddSingleton(database);
+        builder.AddElection(seat, options =>
+        {
+            options.NodeId = Guid.NewGuid().ToString("N");
+            options.LeaseDuration = lease;
+        }).UsePostgres().AddLeaderJob<Lead>();
+        _host = builder.Build();
+        await _host.StartAsync();
+    }
+
+    public Task ResignAsync() => _host!.StopAsync();
+
+    private sealed class Lead : ILeaderJob
+    {
+        public string Name => "lead";
+
+        public JobSchedule Schedule => JobSchedule.Every(TimeSpan.FromSeconds(1));
+
+        public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
+        {
+            Stamps.SayLeads();
+            await Task.Delay(Timeout.Infinite, stopping);
+            return JobOutcome.Done;
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using RedLockNet;
+
+namespace AspireElection.Benchmarks.Contenders;
+
+/// <summary>Whoever holds a lock of RedLock.net leads; the others try again each second, as its documentation shows it.</summary>
+internal sealed class RedLockContender(IDistributedLockFactory locks, string seat, TimeSpan lease) : WaitingContender
+{
+    private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(1);
+
+    private IRedLock? _held;
+
+    public override Task ResignAsync() => _held!.DisposeAsync().AsTask();
+
+    protected override async Task TakeAsync()
+    {
+        _held = await locks.CreateLockAsync(seat, lease, TimeSpan.MaxValue, s_retry);
+        Stamps.SayLeads();
+    }
+}

@@ -1,0 +1,37 @@
+using AspireElection.Benchmarks.Processes;
+using AspireElection.Benchmarks.Report;
+using AspireElection.Benchmarks.Rounds;
+
+namespace AspireElection.Benchmarks.Parts;
+
+/// <summary>The leader resigns in order, and another one that waits leads.</summary>
+internal sealed class HandOvers : IPart
+{
+    private const int WarmUp = 4;
+
+    public string Name => "hand-overs";
+
+    public bool IsQuick => true;
+
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(run.Quick ? 20 : 250);
+
+    public async Task MeasureAsync(Run run)
+    {
+        var (redis, postgres, etcd) = (await Elector.OnRedisAsync(run.Servers), await Elector.OnPostgresAsync(run.Servers), await Elector.OnEtcdAsync(run.Servers));
+        var told = new Contest(run, TimeSpan.FromSeconds(50)) { WarmUp = WarmUp };
+        if (run.Quick)
+        {
+            await told.ByTurnsAsync(Pairs(redis[0], postgres[0], postgres[1], etcd));
+            return;
+        }
+
+        // Store by store: dozens of idle processes would have their share of each millisecond.
+        await told.ByTurnsAsync(Pairs([.. postgres, await Elector.BareLockAsync(run.Servers)]));
+        await new Contest(run, TimeSpan.FromSeconds(50)) { WarmUp = WarmUp, Period = TimeSpan.FromSeconds(1) }.ByTurnsAsync(Pairs(redis));
+        await new Contest(run, TimeSpan.FromSeconds(15)) { WarmUp = WarmUp }.ByTurnsAsync(Pairs(etcd, Elector.OnQuorum(run.Servers), Elector.OnFiles(run.Servers)));
+        await new Contest(run, TimeSpan.FromSeconds(70)) { WarmUp = 1, Settling = TimeSpan.FromSeconds(1), Period = TimeSpan.FromSeconds(2) }
+            .TogetherAsync(Pairs([.. await Elector.OfJobsAsync(run.Servers), .. await Elector.OnKubernetesAsync(run)]));
+    }
+
+    private static IEnumerable<Pair> Pairs(params Elector[] electors) => electors.Select(e => new Pair(e, Names.Resigned));
+}

@@ -1,0 +1,43 @@
+using AspireElection.Benchmarks.Processes;
+using AspireElection.Benchmarks.Report;
+using AspireElection.Stores.Tests.Servers;
+
+namespace AspireElection.Benchmarks.Parts;
+
+/// <summary>How often somebody who only waits asks its server. All at the same time: they leave the machine idle.</summary>
+internal sealed class IdleFollowers : IPart
+{
+    public string Name => "idle-followers";
+
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(80);
+
+    public async Task MeasureAsync(Run run)
+    {
+        Elector[] all = [.. await Elector.OnRedisAsync(run.Servers), .. await Elector.OnPostgresAsync(run.Servers), .. await Elector.OnKubernetesAsync(run)];
+        await Task.WhenAll(all.Select(e => run.TryAsync(e.Figure(Names.Requests), () => MeasureAsync(run, e))));
+    }
+
+    private static async Task MeasureAsync(Run run, Elector elector)
+    {
+        var port = elector.Store switch
+        {
+            Names.Redis => (await run.Servers.RedisAsync()).Port,
+            Names.Postgres => (await run.Servers.PostgresAsync()).Port,
+            _ => (await run.Servers.KubernetesAsync()).Port,
+        };
+        await using var line = new CountingLine(port);
+        // The password may hold the same digits.
+        var counted = elector.Store == Names.Kubernetes ? run.Servers.Kubeconfig(line.Port) : elector.Connection
+            .Replace($"127.0.0.1:{port}", $"127.0.0.1:{line.Port}", StringComparison.Ordinal)
+            .Replace($"Port={port}", $"Port={line.Port}", StringComparison.Ordinal);
+        await using var leader = new ContenderProcess(elector, "leader");
+        await leader.LeadAsync();
+        await using var follower = new ContenderProcess(elector with { Connection = counted }, "follower");
+        await follower.StandAsync();
+        // Over a lease, so that whoever came last has said so once.
+        await Task.Delay(Elector.Lease * 1.2, run.Stop);
+        var before = line.Trips;
+        await Task.Delay(TimeSpan.FromMinutes(1), run.Stop);
+        run.Add(new Figure(elector.Figure(Names.Requests), string.Empty, [line.Trips - before]));
+    }
+}

@@ -1,0 +1,37 @@
+using AspireElection.Benchmarks.Processes;
+using AspireElection.Benchmarks.Report;
+
+namespace AspireElection.Benchmarks.Parts;
+
+/// <summary>One process that leads many elections and does nothing else. All at the same time: they leave the machine mostly idle.</summary>
+internal sealed class ManyElections : IPart
+{
+    private const int Leases = 5;
+
+    public string Name => "many-elections";
+
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(95);
+
+    public async Task MeasureAsync(Run run)
+    {
+        Elector[] all = [.. await Elector.OnRedisAsync(run.Servers), .. await Elector.OnPostgresAsync(run.Servers), .. await Elector.OnKubernetesAsync(run)];
+        var many = all.Select(e => e with { Seats = Names.ManyOn(e.Store) });
+        await Task.WhenAll(many.Select(e => run.TryAsync(e.Figure(Names.Processor(e.Store)), () => MeasureAsync(run, e))));
+    }
+
+    private static async Task MeasureAsync(Run run, Elector elector)
+    {
+        await using var one = new ContenderProcess(elector.Anew() with { Seats = 1 }, "leader-of-one");
+        await one.LeadAsync();
+        await using var many = new ContenderProcess(elector, "leader-of-many");
+        await many.LeadAsync();
+        // Until what runs often has been compiled anew.
+        await Task.Delay(Elector.Lease * 3, run.Stop);
+        var percents = new List<double>();
+        for (var i = 0; i < Leases; i++)
+            percents.Add((await many.CostAsync(Elector.Lease, run.Stop)).Percent);
+        run.Add(new Figure(elector.Figure(Names.Processor(elector.Store)), "% of a core", percents));
+        // The rest is what the runtime and the client library take anyway.
+        run.Add(new Figure(elector.Figure(Names.Memory(elector.Store)), "MB", [await many.MemoryAsync() - await one.MemoryAsync()]));
+    }
+}

@@ -1,0 +1,24 @@
+using AspireElection.Benchmarks.Processes;
+using AspireElection.Benchmarks.Report;
+using AspireElection.Benchmarks.Rounds;
+
+namespace AspireElection.Benchmarks.Parts;
+
+/// <summary>The process of the leader is killed where a lease has to end for one of those that are compared.</summary>
+internal sealed class SilentLeaders : IPart
+{
+    public string Name => "silent-leaders";
+
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(155);
+
+    public async Task MeasureAsync(Run run)
+    {
+        Elector[] all =
+        [
+            .. await Elector.OnRedisAsync(run.Servers), .. await Elector.OfJobsAsync(run.Servers), .. await Elector.OnKubernetesAsync(run),
+            await Elector.OnEtcdAsync(run.Servers), Elector.OnQuorum(run.Servers),
+        ];
+        await new Contest(run, TimeSpan.FromSeconds(130)) { Settling = TimeSpan.FromSeconds(1), Period = Elector.Lease / 2 }
+            .TogetherAsync(all.Select(e => new Pair(e, Names.Killed)));
+    }
+}

@@ -1,0 +1,65 @@
+using AspireElection.AppHost.Servers;
+using AspireElection.Benchmarks.Report;
+using AspireElection.Stores.Tests.Servers;
+
+namespace AspireElection.Benchmarks.Processes;
+
+/// <summary>Who elects where: what a column of the table measures.</summary>
+/// <param name="Store">Where, for people.</param>
+/// <param name="Name">Who, for people.</param>
+/// <param name="Kind">Who, as <see cref="Contenders.ContenderCommand"/> calls it.</param>
+/// <param name="Connection">The connection string of its store.</param>
+internal sealed record Elector(string Store, string Name, string Kind, string Connection)
+{
+    /// <summary>Of everybody who has one: the library's default.</summary>
+    public static readonly TimeSpan Lease = new ElectionOptions().LeaseDuration;
+
+    /// <summary>What the names of its seats begin with.</summary>
+    public string Seat { get; private init; } = NewSeat();
+
+    /// <summary>For how many seats each of its processes stands.</summary>
+    public int Seats { get; init; } = 1;
+
+    public static async Task<Elector[]> OnRedisAsync(Servers servers) =>
+        On(Names.Redis, (await servers.RedisAsync()).ConnectionString, (Names.Own, "election"), (Names.Lock, "lock"), (Names.RedLock, "redlock"));
+
+    public static async Task<Elector[]> OnPostgresAsync(Servers servers) =>
+        On(Names.Postgres, await servers.NewDatabaseAsync(), (Names.Own, "election"), (Names.Lock, "lock"), (Names.ToldLock, "told-lock"));
+
+    public static async Task<Elector> BareLockAsync(Servers servers) => new(Names.Postgres, Names.BareLock, "bare-lock", await servers.NewDatabaseAsync());
+
+    public static async Task<Elector[]> OfJobsAsync(Servers servers) =>
+        On(Names.Job, await servers.NewDatabaseAsync(), (Names.Own, "job"), (Names.Quartz, "quartz"), (Names.Hangfire, "hangfire"));
+
+    public static async Task<Elector> OnEtcdAsync(Servers servers) => new(Names.Etcd, Names.Own, "election", (await servers.EtcdAsync()).ConnectionString);
+
+    /// <summary>All nodes are on one machine, where they see who is dead.</summary>
+    public static Elector OnFiles(Servers servers) => new(Names.Files, Names.Own, "neighbour", servers.NewFolder());
+
+    /// <summary>Of three peers, of which two stand.</summary>
+    public static Elector OnQuorum(Servers servers) => new(
+        Names.Quorum, Names.Own, "election", servers.NewFolder() + string.Concat(((string[])["a", "b", "voter"]).Select(p => $";{p}=http://127.0.0.1:{LoopbackPort.Free()}")));
+
+    /// <summary>None where no API server can be started.</summary>
+    public static async Task<Elector[]> OnKubernetesAsync(Run run)
+    {
+        Elector[] all = [];
+        if (KubernetesServer.Program is null)
+            run.CannotMeasure(Names.Kubernetes, "KUBERNETES_SERVER_START names no program that starts an API server");
+        else
+            await run.TryAsync(Names.Kubernetes, async () => all = Through((await run.Servers.KubernetesAsync()).Port));
+        return all;
+
+        Elector[] Through(int port) => On(Names.Kubernetes, run.Servers.Kubeconfig(port), (Names.Own, "election"), (Names.LeaderElector, "leader-elector"));
+    }
+
+    /// <summary>The same for seats in which no process has left a lease or a dead member.</summary>
+    public Elector Anew() => this with { Seat = NewSeat() };
+
+    public string Figure(string what) => Names.Of(Store, Name, what);
+
+    private static string NewSeat() => $"seat-{Random.Shared.Next():x8}";
+
+    private static Elector[] On(string store, string connection, params (string Name, string Kind)[] all) =>
+        [.. all.Select(a => new Elector(store, a.Name, a.Kind, connection))];
+}

@@ -1,0 +1,55 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using Hangfire;
+using k8s;
+using Medallion.Threading.Postgres;
+using Medallion.Threading.Redis;
+using Quartz;
+using RedLockNet.SERedis;
+
+namespace AspireElection.Benchmarks.Report;
+
+/// <summary>Looks up what a reader of the figures has to know of the machine.</summary>
+internal static class MachineFacts
+{
+    /// <summary>Of the last minute.</summary>
+    public static double Load() => double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
+
+    public static Machine Of(IReadOnlyDictionary<string, string> servers, double loadBefore) => new(
+        Environment.ProcessorCount,
+        Math.Round(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9),
+        System(),
+        File.ReadAllText("/proc/sys/kernel/osrelease").Trim(),
+        Environment.Version.ToString(),
+        servers.Concat(Peers()).ToDictionary(),
+        Commit(),
+        loadBefore,
+        Load());
+
+    /// <summary>What others elect with, and its version.</summary>
+    private static IEnumerable<KeyValuePair<string, string>> Peers() =>
+        from peer in new[] { typeof(PostgresDistributedLock), typeof(RedisDistributedLock), typeof(RedLockFactory), typeof(IScheduler), typeof(BackgroundJobServer), typeof(IKubernetes) }
+        let name = peer.Assembly.GetName()
+        let version = peer.Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]
+        select KeyValuePair.Create(name.Name!, version ?? name.Version!.ToString(3));
+
+    private static string System() => File.Exists("/etc/os-release") &&
+        Array.Find(File.ReadAllLines("/etc/os-release"), l => l.StartsWith("PRETTY_NAME=", StringComparison.Ordinal)) is { } line
+            ? line["PRETTY_NAME=".Length..].Trim('"')
+            : "Linux";
+
+    private static string Commit() => Git("rev-parse --short HEAD") is { Length: > 0 } commit
+        ? commit + (Git("status --porcelain --untracked-files=no").Length > 0 ? "+" : string.Empty)
+        : "unknown";
+
+    private static string Git(string arguments)
+    {
+        // By the shell: a machine without git answers with an exit code.
+        var start = new ProcessStartInfo("sh", ["-c", $"git {arguments}"]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Folders.Root };
+        using var git = Process.Start(start)!;
+        var answer = git.StandardOutput.ReadToEnd().Trim();
+        git.WaitForExit();
+        return git.ExitCode == 0 ? answer : string.Empty;
+    }
+}
