@@ -1,7 +1,6 @@
 using System.Text.Json;
 using AspireElection.Fencing;
 using AspireElection.Jobs;
-using AspireElection.ServiceDefaults.Stores;
 using Npgsql;
 using StackExchange.Redis;
 
@@ -32,7 +31,8 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
         var products = await ReadAsync(database, context.Term, stopping);
         if (products.Count == 0)
             return JobOutcome.Done;
-        var redis = await services.GetRequiredService<RedisConnection>().GetAsync(stopping);
+        // Making the client waits for its server, which must not hold up a resign.
+        var redis = await Task.Run(services.GetRequiredService<IConnectionMultiplexer>, stopping).WaitAsync(stopping);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(Period);
         await RedisFence.SetAsync(redis.GetDatabase(), context.Term, products, Kept, limit.Token);

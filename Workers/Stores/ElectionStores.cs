@@ -28,7 +28,6 @@ internal static class ElectionStores
             builder.AddRedisClient("redis", configureOptions: options => options.LeaveDeadLines(settings.Election.LeaseDuration));
         if (store.Addresses.Postgres is not null)
             builder.AddNpgsqlDataSource("postgres");
-        builder.Services.AddSingleton(services => new RedisConnection(services.GetRequiredService<IConnectionMultiplexer>));
         builder.Services.AddSingleton(SqlMigration.InAssembly(typeof(ElectionStores).Assembly, "Migrations/"));
         builder.Services.AddSingleton<WrongForServer>();
         if (settings.Quorum is not { } quorum)
@@ -52,7 +51,7 @@ internal static class ElectionStores
     public static ElectionBuilder UseChosenStore(this ElectionBuilder election, WorkerSettings settings) => election.UseStore(services =>
     {
         var store = settings.Quorum is null
-            ? settings.Store.Open(services.GetRequiredService<RedisConnection>, services.GetRequiredService<NpgsqlDataSource>)
+            ? settings.Store.Open(services.GetRequiredService<IConnectionMultiplexer>, services.GetRequiredService<NpgsqlDataSource>)
             : services.GetRequiredService<QuorumStore>();
         if (settings.Store.Kind is "etcd" or "kubernetes")
             store = new CheckedStore(store, services.GetRequiredService<WrongForServer>());
