@@ -35,7 +35,9 @@ internal sealed class IdleWorkers : IPart
         MeasuredProcess Worker(string node) =>
             new("worker", ["Workers.dll", "--store", "redis", "--lock-name", election, "--node-id", node, "--urls", EmptyWebApplication.Address], "ConnectionStrings__redis", redis);
 
-        static MeasuredProcess Web(string redis) => new("web application", [MeasuredProcess.Benchmarks, EmptyWebApplication.Word], ContenderCommand.Connection, redis);
+        // With the worker's settings of the runtime, which are thriftier than the usual ones.
+        static MeasuredProcess Web(string redis) => new(
+            "web application", ["exec", "--runtimeconfig", "Workers.runtimeconfig.json", MeasuredProcess.Benchmarks, EmptyWebApplication.Word], ContenderCommand.Connection, redis);
 
         MeasuredProcess Who(Role role) => members.Single(m => m.Role == role).Id.NodeId == "a" ? a : b;
     }

@@ -7,7 +7,7 @@ namespace AspireElection.Benchmarks.Processes;
 
 /// <summary>A .NET program, and what it takes of the machine.</summary>
 /// <param name="name">For people.</param>
-/// <param name="arguments">Its assembly in this program's folder, and what follows that.</param>
+/// <param name="arguments">Of <c>dotnet</c>, in this program's folder.</param>
 /// <param name="variable">Takes the connection string: it holds a password, which arguments must not.</param>
 /// <param name="connection">The connection string.</param>
 internal partial class MeasuredProcess(string name, string[] arguments, string variable, string connection)

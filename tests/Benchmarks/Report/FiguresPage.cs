@@ -33,7 +33,7 @@ internal static class FiguresPage
               - Hangfire runs on PostgreSQL with a sliding invisibility timeout, looks for work every second instead of every 15, listens for it too (`EnableLongPolling`), and stops a job at once instead of after half a second.
               - KubernetesClient: `LeaderElector`, which tries again every 2 s. It does not give its Lease back. It is compared with 100 elections, because 1,000 would keep the API server busy.
               - The bare advisory lock is `pg_advisory_lock` in one open session of Npgsql. It stands alone beside 2,000 elections, because DistributedLock needs a connection for each lock that it waits for.
-              - {Names.Own} is a `Candidate` with a callback. The job has a host, and the worker is the program in `Workers`.
+              - {Names.Own} is a `Candidate` with a callback. The job has a host, and the worker is the program in `Workers`, without a collector of telemetry. The web applications have its settings of the runtime: no spinning in the thread pool, and little compiling anew.
             - **All of a row are warmed up alike.** Before a resign, and before a kill that is seen at once, the follower has had the seat and given it back. Before the other kills, those of jobs and of 2,000 elections among them, it is a new process. The moments are spread evenly over the time between two looks or renewals.
             - **A follower of {Names.Own} is told** when the leader resigns. The others look again now and then, except for a lock of PostgreSQL.
             - **`ReplacesDisconnectedAtOnce`** has its price: the first in line asks the server ten times a second, and two may lead where the server alone sees a connection closed. It helps once in a lease.
