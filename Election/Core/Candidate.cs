@@ -81,7 +81,7 @@ public sealed partial class Candidate : IAsyncDisposable, INode
             _leaderMonitor = _watchesOnly ? null : new LocalLeaderMonitor(announcements, Id, Times.Trust, clock);
         }
 
-        _heartbeat = new MemberHeartbeat(_with) { Slack = (Times.Lease / 20).ToTicksOf(Clock) };
+        _heartbeat = new MemberHeartbeat(_with) { Slack = Times.Slack.ToTicksOf(Clock) };
         _observer = new SeatObserver(_with);
         _campaign = new Campaign(_with, _observer);
     }

@@ -147,10 +147,11 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         finally
         {
             if (unanswered is not null)
+            {
                 _ = LateAsync(unanswered, late);
-            // The client completes answers one after the other on a thread of its own; what follows here must not
-            // hold up the answers behind it.
-            await Task.Yield();
+                // Who has cancelled the wait, as one who hands out the client's messages, must not run what follows.
+                await Task.Yield();
+            }
         }
     }
 

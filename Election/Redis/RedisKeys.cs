@@ -9,8 +9,12 @@ namespace AspireElection.Stores.Redis;
 internal static class RedisKeys
 {
     /// <summary>What the scripts of <c>Seat.lua</c> call KEYS.</summary>
-    public static RedisKey[] Seat(string election) =>
-        [Key(election, "seat"), Key(election, "term"), Key(election, "line"), Fence(election), Members(election), Key(election, "ranks")];
+    public static RedisKey[] Seat(string election)
+    {
+        // The client joins both halves as it writes: no name is made for a request.
+        RedisKey start = (byte[]?)Key(election, "");
+        return [start.Append("seat"), start.Append("term"), start.Append("line"), start.Append("fence"), start.Append("members"), start.Append("ranks")];
+    }
 
     /// <summary>Written before replicas are asked what they have; of no election, and of no value.</summary>
     public static RedisKey Confirmed => "election:confirmed";

@@ -15,7 +15,7 @@ internal sealed class LeaderLoop : IClockWatcher
     private readonly ElectionContext _with;
     private readonly Wake _wake;
     private readonly Action? _releaseNears;
-    private Completion _over;
+    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _work = Task.CompletedTask;
     private int _resignReason = -1;
     private volatile bool _doubted;
@@ -28,7 +28,7 @@ internal sealed class LeaderLoop : IClockWatcher
     public LeaderLoop(ElectionContext with, Leadership leadership, Grant grant)
     {
         _with = with;
-        _wake = new Wake(Clock, Times.Slice) { Slack = (Times.RenewPeriod / 20).ToTicksOf(Clock) };
+        _wake = new Wake(Clock, Times.Slice) { Slack = Times.Slack.ToTicksOf(Clock) };
         _clockOffset = Clocks.Offset;
         StartedAt = _turnedAt = Clock.GetTimestamp();
         _renewAt = grant.AnchoredAt + Times.RenewPeriod.ToTicksOf(Clock);
@@ -79,7 +79,7 @@ internal sealed class LeaderLoop : IClockWatcher
     {
         Leadership.End(LossReason.Stopped);
         await ReleaseAsync();
-        _over.Set();
+        _over.TrySetResult();
     }
 
     /// <summary>Ends without giving back, after something broke that must not: the seat goes on when its lease ends.</summary>
@@ -92,7 +92,7 @@ internal sealed class LeaderLoop : IClockWatcher
         }
         finally
         {
-            _over.Set();
+            _over.TrySetResult();
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class LeaderLoop : IClockWatcher
         finally
         {
             Clocks.Remove(this);
-            _over.Set();
+            _over.TrySetResult();
         }
     }
 
@@ -181,7 +181,9 @@ internal sealed class LeaderLoop : IClockWatcher
         using var span = _with.Telemetry.StartRenewal(Leadership.Token);
         try
         {
-            var answer = await RenewOnceAsync();
+            using var limit = new CancellationTokenSource(Times.RenewPeriod, Clock);
+            // Also where a store does not obey its token the loop must come back for the next try.
+            var answer = await _with.Store.RenewAsync(Leadership.Term, Times.Lease, limit.Token).Within(Timeout.InfiniteTimeSpan, Clock, limit.Token);
             _with.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), null);
             _with.Health.Reached();
             if (answer == RenewAnswer.Lost)
@@ -212,13 +214,6 @@ internal sealed class LeaderLoop : IClockWatcher
         var left = Leadership.TrustLeft;
         if (Leadership.End(LossReason.Lost) && left > TimeSpan.Zero)
             ElectionLog.StoreBrokeItsWord(Logger, _with.Store.Kind, Leadership.Term.Election, Leadership.Token, left.TotalMilliseconds);
-    }
-
-    private async Task<RenewAnswer> RenewOnceAsync()
-    {
-        using var limit = new CancellationTokenSource(Times.RenewPeriod, Clock);
-        // The outer bound is for a store that does not obey its token: the loop must come back for the next try.
-        return await _with.Store.RenewAsync(Leadership.Term, Times.Lease, limit.Token).Within(Times.RenewPeriod, Clock);
     }
 
     private async Task ReleaseAsync()

@@ -17,6 +17,9 @@ internal sealed record LeadershipTimes(
     /// <summary>The longest sleep without a look at the clock.</summary>
     public TimeSpan Slice => Lease / 10;
 
+    /// <summary>By how much a renewal or a heartbeat may be early, to go with those of other elections.</summary>
+    public TimeSpan Slack => RenewPeriod / 4;
+
     /// <summary>Thousands of elections of a process have the same: they share one.</summary>
     public static LeadershipTimes From(ElectionOptions options)
     {

@@ -2,7 +2,7 @@ using System.Threading.Tasks.Sources;
 
 namespace AspireElection.Timing;
 
-/// <summary>To be awaited by a loop that begins: it goes on on the pool, and nothing of the hop remains while it runs.</summary>
+/// <summary>To be awaited by a loop that begins: it goes on on the pool, whatever context its caller has, which an awaited task would return to.</summary>
 internal sealed class ThreadPoolSwitch : IValueTaskSource
 {
     private static readonly ThreadPoolSwitch Always = new();

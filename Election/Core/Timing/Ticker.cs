@@ -73,7 +73,9 @@ internal sealed class Ticker
         lock (Gate)
         {
             _looksAt = long.MaxValue;
-            while (_line.First is { } first && HasCome(_line.Count < Many ? first.Due : first.Due - first.Slack))
+            var (now, areMany) = (_clock.GetTimestamp(), _line.Count >= Many);
+            // Early only beside one whose time has come: a mere look at the clock must not shorten everybody's period.
+            while (_line.First is { } first && now >= (areMany && over is not null ? first.Due - first.Slack : first.Due))
             {
                 _line.Remove(first);
                 (over ??= []).Add(first);

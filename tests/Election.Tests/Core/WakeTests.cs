@@ -46,6 +46,22 @@ public sealed class WakeTests
     });
 
     [Fact]
+    public void Of_many_waits_those_within_their_slack_end_with_the_first_and_none_before_it() => SimulatedWorld.Run(async world =>
+    {
+        // The look at the clock after one slice is within the slack of the first.
+        var (first, slack) = (world.Clock.Now + (Slice * 1.2).Ticks, (Slice / 2).Ticks);
+        var dues = Enumerable.Range(0, 1000).Select(i => first + i * TimeSpan.TicksPerMillisecond).ToList();
+        var ends = await Task.WhenAll(dues.Select(EndAsync));
+        Assert.Equal([first, first + slack + TimeSpan.TicksPerMillisecond], ends.Distinct());
+
+        async Task<long> EndAsync(long due)
+        {
+            await new Wake(world.Clock, Slice) { Slack = slack }.WaitUntilAsync(due);
+            return world.Clock.Now;
+        }
+    });
+
+    [Fact]
     public void A_wake_that_was_set_ends_the_next_wait_once() => SimulatedWorld.Run(async world =>
     {
         var wake = new Wake(world.Clock, Slice);
