@@ -26,6 +26,9 @@ internal static class ContenderCommand
     /// <summary>The connection string: it holds a password, which arguments must not.</summary>
     public const string Connection = "STAND_CONNECTION";
 
+    /// <summary>The node whose requests are counted.</summary>
+    public const string CountedNode = "counted";
+
     public const string Stands = "stands";
     public const string Resigned = "resigned";
     public const string Collected = "collected";
@@ -87,7 +90,10 @@ internal static class ContenderCommand
                 var seats = await OpenAsync(store, connection, node);
                 return seat => new ElectionContender(seats, seat, node, lease) { SeesDead = kind == "neighbour", SeesDisconnected = kind == "connected" };
             case ("leader-elector", Names.Kubernetes):
-                var client = new k8s.Kubernetes(k8s.KubernetesClientConfiguration.BuildConfigFromConfigFile(connection));
+                var settings = k8s.KubernetesClientConfiguration.BuildConfigFromConfigFile(connection);
+                // What HTTP/2 sends besides would count as a second request.
+                settings.DisableHttp2 = node == CountedNode;
+                var client = new k8s.Kubernetes(settings);
                 return seat => new KubernetesClientContender(client, seat, node, lease);
             case ("lock", Names.Postgres):
                 return seat => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(seat, allowHashing: true), connection), isTold: false);

@@ -29,9 +29,14 @@ internal sealed class ElectionContender(IElectionStore store, string seat, strin
         options.Callbacks.BecameLeader = static _ => Stamps.SayLeads();
         _candidate = new Candidate(seat, store, options);
         await _candidate.StartAsync();
-        // Who resigns must find it on the list, or takes the seat again.
-        while (_candidate.Leader is null || _candidate.Snapshot().StoreRoundTrip is null)
-            await Task.Delay(TimeSpan.FromMilliseconds(2));
+        await UntilInLineAsync(_candidate);
+    }
+
+    /// <summary>Who resigns must find it on the list, or takes the seat again.</summary>
+    public static async Task UntilInLineAsync(Candidate candidate)
+    {
+        while (candidate.Leader is null || candidate.Snapshot().StoreRoundTrip is null)
+            await Task.Delay(TimeSpan.FromMilliseconds(10));
     }
 
     public Task ResignAsync() => _candidate!.ResignAsync();

@@ -25,6 +25,7 @@ internal sealed class JobContender(NpgsqlDataSource database, string seat, TimeS
         }).UsePostgres().AddLeaderJob<Lead>();
         _host = builder.Build();
         await _host.StartAsync();
+        await ElectionContender.UntilInLineAsync(_host.Services.GetRequiredKeyedService<Candidate>(seat));
     }
 
     public Task ResignAsync() => _host!.StopAsync();

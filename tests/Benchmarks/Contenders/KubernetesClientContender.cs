@@ -23,7 +23,7 @@ internal sealed class KubernetesClientContender(IKubernetes client, string seat,
         elector.OnStartedLeading += Stamps.SayLeads;
         _running = RunAsync(elector, _standing.Token);
         while (elector.GetLeader() is null)
-            await Task.Delay(TimeSpan.FromMilliseconds(2));
+            await Task.Delay(TimeSpan.FromMilliseconds(10));
     }
 
     /// <summary>It has no way to give the Lease back.</summary>

@@ -6,7 +6,8 @@ internal abstract class WaitingContender : IContender
     /// <summary>Longer than its first try takes.</summary>
     private static readonly TimeSpan s_lineUp = TimeSpan.FromMilliseconds(100);
 
-    public Task StandAsync() => Task.WhenAny(TryTakeAsync(), Task.Delay(s_lineUp));
+    /// <summary>Many locks are only taken where they are free. Tries that piled up would take a connection each.</summary>
+    public Task StandAsync() => Stamps.Contenders > 1 ? TryTakeAsync() : Task.WhenAny(TryTakeAsync(), Task.Delay(s_lineUp));
 
     public abstract Task ResignAsync();
 

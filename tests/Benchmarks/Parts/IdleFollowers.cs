@@ -1,3 +1,4 @@
+using AspireElection.Benchmarks.Contenders;
 using AspireElection.Benchmarks.Processes;
 using AspireElection.Benchmarks.Report;
 using AspireElection.Stores.Tests.Servers;
@@ -32,7 +33,7 @@ internal sealed class IdleFollowers : IPart
             .Replace($"Port={port}", $"Port={line.Port}", StringComparison.Ordinal);
         await using var leader = new ContenderProcess(elector, "leader");
         await leader.LeadAsync();
-        await using var follower = new ContenderProcess(elector with { Connection = counted }, "follower");
+        await using var follower = new ContenderProcess(elector with { Connection = counted }, ContenderCommand.CountedNode);
         await follower.StandAsync();
         // Over a lease, so that whoever came last has said so once.
         await Task.Delay(Elector.Lease * 1.2, run.Stop);

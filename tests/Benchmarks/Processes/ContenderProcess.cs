@@ -13,6 +13,9 @@ internal sealed class ContenderProcess(Elector elector, string node) : MeasuredP
     /// <summary>Longer than the slowest contender needs for anything.</summary>
     private static readonly TimeSpan s_patience = Elector.Lease * 4;
 
+    /// <summary>A dozen processes may start at once, on a machine that is busy.</summary>
+    private static readonly TimeSpan s_start = TimeSpan.FromMinutes(2);
+
     public string Node { get; } = node;
 
     /// <summary>Takes seats that nobody has.</summary>
@@ -26,7 +29,7 @@ internal sealed class ContenderProcess(Elector elector, string node) : MeasuredP
     public Task StandAsync()
     {
         Order("stand");
-        return SaysAsync(ContenderCommand.Stands);
+        return SaysAsync(ContenderCommand.Stands, s_start);
     }
 
     /// <summary>When it knew that it leads in all its seats, by its own word.</summary>

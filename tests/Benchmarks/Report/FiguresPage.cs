@@ -38,7 +38,7 @@ internal static class FiguresPage
             - **A follower of {Names.Own} is told** when the leader resigns. The others look again now and then, except for a lock of PostgreSQL.
             - **`ReplacesDisconnectedAtOnce`** has its price: the first in line asks the server ten times a second, and two may lead where the server alone sees a connection closed. It helps once in a lease.
             - **Killed** is a SIGKILL of the leader's process. The others behave as if it ran on another machine, except where the row says that all are on one, and with files.
-            - **Requests** are round trips to the server, with those by which the client library looks after its connection.
+            - **Requests** are round trips to the server, with those by which the client library looks after its connection. Those to Kubernetes are counted over HTTP/1.1.
             - **Processor time** is that of the process, without the server's: the median of five leases, after half a minute or more. A **wake-up** is one of any of its threads.
             - **Memory** is what the elections take more than one, after a garbage collection.
 

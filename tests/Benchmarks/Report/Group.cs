@@ -10,7 +10,7 @@ internal sealed record Group(string Store, string[] Others, params (string What,
     private const string Term = "There the lock is all. Here the new leader also commits its term, from which its fencing token comes.";
     private const string Job = "Here the next leader takes the seat and reads the state of the job before it runs it.";
     private const string Heartbeat = "Here a follower says that it is there, and hears who else is.";
-    private const string Watches = "There a Lease is only renewed. Here each election also watches its Lease and its members, over a connection each.";
+    private const string Watches = "There a Lease is only renewed. Here each election also watches its Lease and its members.";
     private const string Follows = "They elect nobody. A follower hears each renewal, sends a heartbeat in each lease, and looks at the clock every second, to notice a suspend.";
     private const string Leads = "They elect nobody. A leader also renews three times in a lease, runs the worker's three jobs, and writes down each run.";
 
