@@ -105,6 +105,8 @@ internal static class ContenderCommand
                 var database = (await ConnectionMultiplexer.ConnectAsync(connection)).GetDatabase();
                 return seat => new DistributedLockContender(new RedisDistributedLock(seat, database, options => options.Expiry(lease)), isTold: true);
             case ("redlock", Names.Redis):
+                // Each renewal blocks a thread of the pool, and the client needs one more to read the answer.
+                ThreadPool.SetMinThreads(2 * Names.ManyOn(store), 1);
                 var locks = RedLockFactory.Create([await ConnectionMultiplexer.ConnectAsync(connection)]);
                 return seat => new RedLockContender(locks, seat, lease);
             case ("job", _):

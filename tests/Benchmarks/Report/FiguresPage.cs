@@ -28,7 +28,7 @@ internal static class FiguresPage
 
             - **Everybody has a lease of 10 s** where there is one. All else is the default or what the documentation shows, and what is set is to the advantage of the other:
               - DistributedLock: the defaults. On Redis a waiter looks again after up to 0.8 s; less (`BusyWaitSleepTime`) is faster, and costs more requests. "{Names.ToldLock}" uses `HandleLostToken`, as a leader must that wants to know that it leads no more. Its session is then busy, and PostgreSQL looks every second whether the process is there (`client_connection_check_interval`, which is off by default).
-              - RedLock.net tries again every second, as in its README.
+              - RedLock.net tries again every second. Its renewals block threads, so the pool may grow at once (`SetMinThreads`).
               - Quartz is clustered on PostgreSQL: a sign of life every 5 s instead of 7.5, and as much again until a node counts as dead. The job asks for recovery, a shutdown hands it back, and an idle scheduler looks for work every second instead of every 30.
               - Hangfire runs on PostgreSQL with a sliding invisibility timeout, looks for work every second instead of every 15, listens for it too (`EnableLongPolling`), and stops a job at once instead of after half a second.
               - KubernetesClient: `LeaderElector`, which tries again every 2 s. It does not give its Lease back. It is compared with 100 elections, because 1,000 would keep the API server busy.
