@@ -32,7 +32,7 @@ internal static class Names
     public const string IsLeader = "to ask whether one leads";
 
     /// <summary>How many elections one process leads there. A thousand would keep an API server busy.</summary>
-    public static int ManyOn(string store) => store == Kubernetes ? 100 : 1_000;
+    public static int ManyOn(string store) => store == Kubernetes ? 20 : 1_000;
 
     public static string Processor(string store) => $"{Numbers.Text(ManyOn(store))} elections: processor time";
 
