@@ -7,6 +7,8 @@ namespace AspireElection.Benchmarks.Contenders;
 /// <summary>The elector that comes with KubernetesClient, with the lease of a candidate of the library.</summary>
 internal sealed class KubernetesClientContender(IKubernetes client, string seat, string node, TimeSpan lease) : IContender
 {
+    private const int MostTries = 10;
+
     private CancellationTokenSource _standing = new();
     private Task _running = Task.CompletedTask;
 
@@ -33,15 +35,20 @@ internal sealed class KubernetesClientContender(IKubernetes client, string seat,
         await _running;
     }
 
+    /// <summary>A request that fails, or a loss, ends the elector: it is started again.</summary>
     private static async Task RunAsync(LeaderElector elector, CancellationToken standing)
     {
-        try
+        for (var tries = 0; tries < MostTries && !standing.IsCancellationRequested; tries++)
         {
-            await elector.RunUntilLeadershipLostAsync(standing);
-        }
-        catch (OperationCanceledException)
-        {
-            // It was told to resign.
+            try
+            {
+                await elector.RunUntilLeadershipLostAsync(standing);
+            }
+            catch (Exception exception)
+            {
+                if (!standing.IsCancellationRequested)
+                    await Console.Error.WriteLineAsync(exception.GetBaseException().Message);
+            }
         }
     }
 }

@@ -10,7 +10,7 @@ internal sealed class ManyElections : IPart
 
     public string Name => "many-elections";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(95);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(120);
 
     public async Task MeasureAsync(Run run)
     {
@@ -26,7 +26,7 @@ internal sealed class ManyElections : IPart
         await using var many = new ContenderProcess(elector, "leader-of-many");
         await many.LeadAsync();
         // Until what runs often has been compiled anew.
-        await Task.Delay(Elector.Lease * 3, run.Stop);
+        await Task.Delay(Elector.Lease * 5, run.Stop);
         var percents = new List<double>();
         for (var i = 0; i < Leases; i++)
             percents.Add((await many.CostAsync(Elector.Lease, run.Stop)).Percent);

@@ -47,8 +47,7 @@ internal sealed class ContenderProcess(Elector elector, string node) : MeasuredP
     {
         Order("collect");
         await SaysAsync(ContenderCommand.Collected);
-        Process.Refresh();
-        return Process.WorkingSet64 / 1048576.0;
+        return OwnMegabytes;
     }
 
     public Task ResignedAsync() => SaysAsync(ContenderCommand.Resigned);

@@ -16,6 +16,9 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
     /// <summary>This program.</summary>
     public const string Benchmarks = "Benchmarks.dll";
 
+    /// <summary>Without the pages of files, which the system takes away as it likes.</summary>
+    protected double OwnMegabytes => Status($"/proc/{Process.Id}", "RssAnon:") / 1024.0;
+
     /// <summary>Over that time: its processor time in percent of a core, and how often in a second one of its threads was woken.</summary>
     public async Task<(double Percent, double WakeUps)> CostAsync(TimeSpan time, CancellationToken stop)
     {
@@ -36,14 +39,12 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
 
     private Dictionary<string, long> SleepsOfThreads()
     {
-        const string field = "voluntary_ctxt_switches:";
         var sleeps = new Dictionary<string, long>();
         foreach (var thread in Directory.GetDirectories($"/proc/{Process.Id}/task"))
         {
             try
             {
-                var line = File.ReadLines($"{thread}/status").First(l => l.StartsWith(field, StringComparison.Ordinal));
-                sleeps[thread] = long.Parse(line[field.Length..], CultureInfo.InvariantCulture);
+                sleeps[thread] = Status(thread, "voluntary_ctxt_switches:");
             }
             catch (IOException)
             {
@@ -53,6 +54,9 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
 
         return sleeps;
     }
+
+    private static long Status(string folder, string field) => long.Parse(
+        File.ReadLines($"{folder}/status").First(l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..].TrimEnd('k', 'B'), CultureInfo.InvariantCulture);
 
     [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
     private static partial int ProcessorClockOf(int process, out int clock);
