@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
@@ -49,7 +48,7 @@ public sealed partial class EtcdStore : IElectionStore
             throw new ArgumentException($"No endpoint is named; allowed: {EtcdOptions.Allowed}", nameof(options));
         _clock = clock;
         _calls = new EtcdCalls(options, clock, connect);
-        _observations = new Observations(Kind, WatchAsync);
+        _observations = new Observations(Kind, seat => new EtcdSeatWatch(_calls, clock, News(seat.Election), Terms, seat));
     }
 
     /// <inheritdoc/>
@@ -70,9 +69,10 @@ public sealed partial class EtcdStore : IElectionStore
                 ended.Dispose();
         }
 
-        var seat = await new LeaseWaiter(_calls, _clock, News(candidacy.Election), candidacy).AcquireAsync(cancellationToken);
-        _held[seat.Term] = seat;
-        return seat.Grant;
+        var place = new EtcdPlaceInLine(_calls, _clock, News(candidacy.Election), candidacy);
+        var grant = await LeaseWaiter.AcquireAsync(place, _clock, cancellationToken);
+        _held[grant.Term] = place.Seat!;
+        return grant;
     }
 
     /// <inheritdoc/>
@@ -118,40 +118,6 @@ public sealed partial class EtcdStore : IElectionStore
 
     /// <summary>How many a leader of this process knows behind it; -1 where nobody leads.</summary>
     internal int KnownBehind(string election) => _held.Values.FirstOrDefault(s => s.Term.Election == election)?.KnownBehind ?? -1;
-
-    private async IAsyncEnumerable<Sighting> WatchAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var news = News(election);
-        var wake = new Wake(_clock, TimeSpan.FromSeconds(1));
-        news.Listen(wake);
-        try
-        {
-            await using var cut = cancellationToken.Register(wake.Set);
-            var terms = Terms();
-            // First: whatever changes after the look is heard.
-            await terms.BegunAsync(cancellationToken);
-            var lookAt = long.MinValue;
-            for (var told = 0L; ;)
-            {
-                // Heartbeats of this process look once a lease; one that has none looks here.
-                if (_clock.GetTimestamp() >= lookAt)
-                    news.Hear(SeatLook.Of(await _calls.DoAsync(Txn.Of(SeatLook.Operations(election, first: 1)), cancellationToken)));
-                var (sighting, version, heardAt) = news.Newest;
-                if (version != told)
-                    yield return sighting;
-                told = version;
-                lookAt = heardAt + (news.Lease * 1.25).ToTicksOf(_clock);
-                await wake.WaitUntilAsync(lookAt);
-                cancellationToken.ThrowIfCancellationRequested();
-                if (terms.Trouble is { } trouble)
-                    throw trouble;
-            }
-        }
-        finally
-        {
-            news.StopListening(wake);
-        }
-    }
 
     private SeatCache News(string election) => _news.GetOrAdd(election, static (_, clock) => new SeatCache(clock), _clock);
 

@@ -9,48 +9,40 @@ internal sealed class SeatCache(TimeProvider clock)
     private const long ForeignSeconds = 60;
 
     private readonly Lock _gate = new();
-    private readonly HashSet<Wake> _listeners = [];
+    private readonly HashSet<Sleeper> _listeners = [];
     private TermRecord? _term;
     private Place? _first;
     private bool _firstIsKnown;
     private long _revision;
     private long _heardAt = long.MinValue;
-    private long _version;
     private string? _foreignKey;
     private long _foreignToken;
     private DateTimeOffset _foreignSince;
     private Sighting _sighting = new(null, 0);
 
-    /// <summary>The seat as it was last heard of; a new version for each hearing.</summary>
-    public (Sighting Sighting, long Version, long HeardAt) Newest
+    /// <summary>The seat as it was last heard of, a new instance for each hearing; and when the next heartbeat is overdue.</summary>
+    public (Sighting Sighting, long StaleAt) Newest
     {
         get
         {
             lock (_gate)
-                return (_sighting, _version, _heardAt);
+            {
+                var lease = TimeSpan.FromSeconds(_term is { Seconds: > 0 and var seconds } ? seconds : 10);
+                return (_sighting, _heardAt + (lease * 1.25).ToTicksOf(clock));
+            }
         }
     }
 
-    /// <summary>For how long a silent leader keeps the seat.</summary>
-    public TimeSpan Lease
-    {
-        get
-        {
-            lock (_gate)
-                return TimeSpan.FromSeconds(_term is { Seconds: > 0 and var seconds } ? seconds : 10);
-        }
-    }
-
-    public void Listen(Wake wake)
+    public void Listen(Sleeper listener)
     {
         lock (_gate)
-            _listeners.Add(wake);
+            _listeners.Add(listener);
     }
 
-    public void StopListening(Wake wake)
+    public void StopListening(Sleeper listener)
     {
         lock (_gate)
-            _listeners.Remove(wake);
+            _listeners.Remove(listener);
     }
 
     /// <summary>Whether the seat is known to have passed somebody who stood in the line.</summary>
@@ -98,7 +90,6 @@ internal sealed class SeatCache(TimeProvider clock)
     private void Heard()
     {
         _heardAt = clock.GetTimestamp();
-        _version++;
         _sighting = Sight();
         WakeAll();
     }

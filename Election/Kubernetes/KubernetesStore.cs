@@ -53,7 +53,7 @@ public sealed class KubernetesStore : IElectionStore
         (_client, _ownsClient) = (client, ownsClient);
         _api = new LeaseApi(client, space, clock);
         _rights = new Rights(client, space, clock);
-        _observations = new Observations(Kind, (election, cancellation) => Of(election).Seat.ObserveAsync(cancellation));
+        _observations = new Observations(Kind, seat => Of(seat.Election).Seat.Watch(seat));
     }
 
     /// <inheritdoc/>
@@ -147,7 +147,7 @@ public sealed class KubernetesStore : IElectionStore
         ObjectDisposedException.ThrowIf(_disposed, this);
         return _elections.GetOrAdd(election, static (name, api) =>
         {
-            var seat = new SeatWatch(api, LeaseNames.Seat(name));
+            var seat = new SeatCache(api, LeaseNames.Seat(name));
             var members = new MembersLease(api, LeaseNames.Members(name));
             var line = new WaitingLine(members);
             return new Leases(new LeaseSeat(api, name, seat, members, line), new MemberList(api, seat, members, line), new LedgerLease(api, name));

@@ -8,7 +8,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// A heartbeat is one request, which is answered with all members. The leader sends none: its renewals show that it is there, and a watch tells it
 /// of the others.
 /// </remarks>
-internal sealed class MemberList(LeaseApi api, SeatWatch seat, MembersLease lease, WaitingLine line)
+internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease lease, WaitingLine line)
 {
     /// <summary>Heartbeats of a leader between two that are written: its watch may hang on a dead line, which never ends by itself.</summary>
     private const int MostUnwritten = 20;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Timing;
 using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
@@ -68,6 +69,11 @@ internal sealed class SeatView
 
     /// <summary>When its holder renewed it, by the server's time.</summary>
     public DateTimeOffset? RenewedAt => Utc(Lease?.Spec?.RenewTime);
+
+    /// <summary>Until when a silent holder keeps it.</summary>
+    public long EndsAt(TimeProvider clock) => SeenAt + Duration.ToTicksOf(clock);
+
+    public Sighting ToSighting(TimeProvider clock) => IsHeld ? new Sighting(Leader, EndsAt(clock)) : new Sighting(null, SeenAt, IsReleased);
 
     public bool IsHeldBy(CandidateId id) => IsHeld && Own?.Holder == id;
 

@@ -24,8 +24,14 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
     private bool _isLeft;
     private bool _hasTold;
 
-    /// <summary>Until it is cancelled.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Never disposed, because it may be cancelled in the moment in which the server answers.</summary>
+    private CancellationTokenSource Ending { get; } = new();
+
+    public void Begin() => _ = RunAsync(Ending.Token);
+
+    public void End() => Ending.Cancel();
+
+    private async Task RunAsync(CancellationToken stop)
     {
         try
         {
@@ -52,7 +58,7 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
             _isLeft = !candidacy.MayReplace(held.ToSighting(0).Leader!);
         if (_isLeft)
             return;
-        RedisValue[] values = [_term, _run, LeaseWaiter.Milliseconds(candidacy.LeaseDuration), _closed ? 1 : 0];
+        RedisValue[] values = [_term, _run, SeatState.Milliseconds(candidacy.LeaseDuration), _closed ? 1 : 0];
         try
         {
             var answer = (string?)await calls.SeatAsync(RedisScript.Disconnected, candidacy.Election, held.Holder, values, _bound, stop) ?? "";

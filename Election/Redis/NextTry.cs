@@ -9,15 +9,14 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
 {
-    private static readonly TimeSpan s_shortestSlot = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan s_longestSlot = TimeSpan.FromMilliseconds(5);
-
     /// <summary>The server counts whole milliseconds.</summary>
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(1);
 
     private readonly HeardSeat _heard = new(clock);
     private readonly string _me = candidacy.Id.ToString();
-    private bool _now;
+
+    // The first try puts the candidate in line, whatever it has heard before.
+    private bool _now = true;
     private Refusal _refused;
     private int _rank;
     private long _orphan;
@@ -38,32 +37,24 @@ internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
     /// <summary>What was last heard of the seat.</summary>
     public SeatState? Seat => _heard.Newest.State;
 
-    /// <summary>The instant; the least value for now. Not the same for all: each leaves those before it in line a slot of time.</summary>
-    public long At
+    public Prospect Prospect
     {
         get
         {
             lock (this)
             {
-                if (!_now && _refused == Refusal.Own)
-                    return _knownUntil + s_tick.ToTicksOf(clock);
                 if (_now || _heard.Newest is not { State: { } state, EndsAt: var endsAt })
-                    return long.MinValue;
-                if (_refused == Refusal.Free)
-                    endsAt = Math.Max(endsAt, _knownUntil);
-                return endsAt + (s_tick + state.RankOf(_me, _rank) * Slot).ToTicksOf(clock);
+                    return Prospect.Now;
+                var tick = s_tick.ToTicksOf(clock);
+                var lostUntil = _refused == Refusal.None ? long.MinValue : _knownUntil + tick;
+                return _refused == Refusal.Own
+                    ? new Prospect(long.MinValue, lostUntil)
+                    : new Prospect(endsAt + tick, lostUntil, state.RankOf(_me, _rank), Slot);
             }
         }
     }
 
-    private TimeSpan Slot
-    {
-        get
-        {
-            var share = candidacy.LeaseDuration / 50;
-            return share < s_shortestSlot ? s_shortestSlot : share < s_longestSlot ? share : s_longestSlot;
-        }
-    }
+    private TimeSpan Slot => TimeSpan.FromMilliseconds(Math.Clamp(candidacy.LeaseDuration.TotalMilliseconds / 50, 2, 5));
 
     /// <summary>It is asked for now: what was told until here is used up.</summary>
     /// <returns>

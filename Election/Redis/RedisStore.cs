@@ -25,7 +25,7 @@ public sealed class RedisStore : IElectionStore
     private readonly Observations _observations;
     private readonly ReplicaConfirmation? _confirmation;
     private readonly HeldTerms _held = new();
-    private readonly ConcurrentDictionary<(string Election, CandidateId Id), LeaseWaiter> _standing = new();
+    private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisPlaceInLine> _standing = new();
 
     /// <summary>Elections over an existing client, in its default database. It is not disposed with the store.</summary>
     public RedisStore(IConnectionMultiplexer connection)
@@ -53,7 +53,7 @@ public sealed class RedisStore : IElectionStore
         _calls = new RedisCalls(connection, clock);
         _members = new RedisMembers(_calls);
         _ledger = new RedisLedger(_calls);
-        _observations = new Observations(Kind, seat => new SeatWatch(_calls, seat));
+        _observations = new Observations(Kind, seat => new RedisSeatWatch(_calls, seat));
         ConfirmByReplicas = confirmByReplicas;
         if (confirmByReplicas > 0)
             _confirmation = ReplicaConfirmation.Of(connection, _calls, clock, confirmByReplicas);
@@ -90,12 +90,12 @@ public sealed class RedisStore : IElectionStore
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(candidacy);
-        var standing = new LeaseWaiter(_calls, _clock, _confirmation, candidacy);
+        var standing = new RedisPlaceInLine(_calls, _clock, _confirmation, candidacy);
         var place = KeyValuePair.Create((candidacy.Election, candidacy.Id), standing);
         _standing[place.Key] = standing;
         try
         {
-            var grant = await standing.AcquireAsync(cancellationToken);
+            var grant = await LeaseWaiter.AcquireAsync(standing, _clock, cancellationToken);
             _held.Add(grant.Term, candidacy, candidacy.ReplacesDisconnected ? new LeaderConnection(_calls, grant.Term, candidacy) : null);
             return grant;
         }
@@ -118,7 +118,7 @@ public sealed class RedisStore : IElectionStore
 
         var bound = RedisCalls.BoundOf(leaseDuration);
         var history = _confirmation is null ? null : await _confirmation.HistoryAsync(bound, cancellationToken);
-        RedisValue[] values = [term.Token, LeaseWaiter.Milliseconds(leaseDuration)];
+        RedisValue[] values = [term.Token, SeatState.Milliseconds(leaseDuration)];
         // A script for each term, so that each is anchored at its own sending; the client writes those that are due together in one go.
         var answer = await _calls.SeatAsync(
             connection is null ? RedisScript.Renew : RedisScript.RenewConnected, term.Election, term.Candidate.ToString(), values, bound, cancellationToken);

@@ -94,6 +94,9 @@ internal sealed record SeatState(
         return end < 0 ? new CandidateId(name, string.Empty) : new CandidateId(name[..end], name[(end + 1)..]);
     }
 
+    /// <summary>A lease as the server counts it.</summary>
+    public static long Milliseconds(TimeSpan lease) => (long)Math.Ceiling(lease.TotalMilliseconds);
+
     private static string Kept(string text, string? last) => text == last ? last : text;
 
     private static long Whole(string field) =>

@@ -1,6 +1,6 @@
 namespace AspireElection;
 
-/// <summary>A place where elections live: seat, members and ledger together.</summary>
+/// <summary>A place where elections live: seat, members and ledger together. A new store starts here.</summary>
 public interface IElectionStore : ILeaseStore, IMembership, ILedger, IAsyncDisposable
 {
     /// <summary>

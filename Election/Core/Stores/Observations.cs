@@ -6,9 +6,9 @@ namespace AspireElection;
 /// One watch of each seat for all who observe it in a process, and the fan-out from it to them: the first observer
 /// begins it, the last one ends it. Who joins is given the newest that is known; who is slow is given the newest.
 /// </summary>
-/// <param name="store">The kind of store, for telemetry.</param>
+/// <param name="dropped">Told the election of each sighting that a slow observer lost.</param>
 /// <param name="watch">Watches a seat, once it is begun.</param>
-internal sealed class Observations(string store, Func<ObservedSeat, ISeatWatch> watch)
+internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, ISeatWatch> watch)
 {
     /// <summary>Sightings that wait for a slow observer.</summary>
     public const int Kept = 4;
@@ -16,10 +16,9 @@ internal sealed class Observations(string store, Func<ObservedSeat, ISeatWatch> 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ObservedSeat> _seats = new(StringComparer.Ordinal);
 
-    /// <param name="store">The kind of store, for telemetry.</param>
-    /// <param name="watch">Watches the seat of an election: as it is, then its changes, until cancelled or broken.</param>
-    public Observations(string store, Func<string, CancellationToken, IAsyncEnumerable<Sighting>> watch)
-        : this(store, seat => new EnumeratedWatch(seat, watch))
+    /// <summary>What slow observers lose is counted in the telemetry of this kind of store.</summary>
+    public Observations(string store, Func<ObservedSeat, ISeatWatch> watch)
+        : this(election => ElectionTelemetry.SightingDropped(election, store), watch)
     {
     }
 
@@ -39,6 +38,19 @@ internal sealed class Observations(string store, Func<ObservedSeat, ISeatWatch> 
 
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         new Observation(this, election, cancellationToken);
+
+    /// <summary>The store is closed: every watch ends, and its observers are told why.</summary>
+    public void Close(Exception reason)
+    {
+        ObservedSeat[] seats;
+        lock (_gate)
+            seats = [.. _seats.Values];
+        foreach (var seat in seats)
+        {
+            End(seat, reason);
+            seat.Watch!.End();
+        }
+    }
 
     /// <summary>
     /// Tells all who observe the seat what is newest of it. The watch is asked together with that, as with joining: so nobody
@@ -99,7 +111,7 @@ internal sealed class Observations(string store, Func<ObservedSeat, ISeatWatch> 
     }
 
     /// <summary>A slow observer lost a sighting.</summary>
-    internal void Dropped(string election) => ElectionTelemetry.SightingDropped(election, store);
+    internal void Dropped(string election) => dropped?.Invoke(election);
 
     private void Forget(ObservedSeat seat)
     {

@@ -18,9 +18,9 @@ internal static class SimulatedStoreMistakes
         new("a known term forgotten over a wipe", "a wiped store hands out a seat that somebody still trusts in",
             new Edit(Scripts + "Acquire.lua", "then over = false end", "then over = true end")),
         new("trust counted from the arrival of the grant", "the server counts from the request",
-            new Edit("Redis/LeaseWaiter.cs", "return new Grant(term, sentAt);", "return new Grant(term, clock.GetTimestamp());")),
+            new Edit("Redis/Waiting/RedisPlaceInLine.cs", "return new Grant(term, sentAt);", "return new Grant(term, clock.GetTimestamp());")),
         new("an ended lease waited for a second time", "nobody leads for a lease longer than need be",
-            new Edit("Redis/NextTry.cs", "return endsAt + ", "return endsAt + candidacy.LeaseDuration.ToTicksOf(clock) + ")),
+            new Edit("Redis/NextTry.cs", "Prospect(endsAt + ", "Prospect(endsAt + candidacy.LeaseDuration.ToTicksOf(clock) + ")),
     ];
 
     public static IReadOnlyList<Mistake> OfEtcd { get; } =
@@ -28,11 +28,11 @@ internal static class SimulatedStoreMistakes
         new("a kept lease is a held seat", "the key of a lease that is kept may have been deleted",
             new Edit("Etcd/HeldSeat.cs", "look.KeyOf(0).Created == _record.Created", "look.SentAt > 0")),
         new("token from a wiped server", "its revisions begin at 1 again",
-            new Edit("Etcd/LeaseWaiter.cs", "var token = FencingToken.Next(look.First!.TokenAfter(look.Term) - 1, candidacy.HighestToken, calls.Time.Microseconds);", "var token = look.First!.TokenAfter(look.Term);")),
+            new Edit("Etcd/Waiting/EtcdPlaceInLine.cs", "var token = FencingToken.Next(look.First!.TokenAfter(look.Term) - 1, candidacy.HighestToken, calls.Time.Microseconds);", "var token = look.First!.TokenAfter(look.Term);")),
         new("an empty seat is a free one", "a wiped server hands out a seat that somebody trusts in",
             new Edit("Etcd/FirstInLine.cs", "is { } until)", "is { } until && until < 0)")),
         new("who is named leads", "its lease may have ended while the news of it were on their way",
-            new Edit("Etcd/LeaseWaiter.cs", "_keptAt = keptAt ?? throw LeaseLost();", "_keptAt = clock.GetTimestamp();")),
+            new Edit("Etcd/Waiting/EtcdPlaceInLine.cs", "_keptAt = keptAt ?? throw LeaseLost();", "_keptAt = clock.GetTimestamp();")),
     ];
 
     public static IReadOnlyList<Mistake> OfFiles { get; } =

@@ -20,8 +20,7 @@ public sealed class InProcessTests
         running.Pump();
         Assert.False(next.IsCompleted, "the seat was kept for the best");
         var released = _clock.Now;
-        Assert.True(_clock.FireNext(long.MaxValue));
-        running.Pump();
+        Pass(TimeSpan.FromMilliseconds(250), running);
         Assert.True(next.IsCompletedSuccessfully);
         Assert.Equal(TimeSpan.FromMilliseconds(250).Ticks, (await next).AnchoredAt - released);
         paused.Pump();
@@ -39,8 +38,8 @@ public sealed class InProcessTests
         var node = new Node();
         var waiting = node.Run(() => store.AcquireAsync(Stand("node-2"), default).AsTask());
         await store.ReleaseAsync(leader.Term, default);
-        while (_clock.FireNext(_clock.Now + TimeSpan.FromMinutes(1).Ticks))
-            Assert.False(waiting.IsCompleted);
+        Pass(TimeSpan.FromMinutes(1));
+        Assert.False(waiting.IsCompleted);
         node.Pump();
         Assert.True(waiting.IsCompletedSuccessfully);
     }
@@ -54,10 +53,9 @@ public sealed class InProcessTests
         var waiting = node.Run(() => store.AcquireAsync(Stand("node-2"), default).AsTask());
         _clock.MoveTo(silent.AnchoredAt + TimeSpan.FromSeconds(10).Ticks - 1);
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(silent.Term, TimeSpan.FromSeconds(10), default));
-        Assert.True(_clock.FireNext(long.MaxValue));
-        Assert.True(_clock.FireNext(long.MaxValue) || node.Pump());
-        node.Pump();
-        Assert.True((await waiting).AnchoredAt >= silent.AnchoredAt + TimeSpan.FromSeconds(20).Ticks - 1);
+        Pass(TimeSpan.FromSeconds(10), node);
+        Assert.True(waiting.IsCompletedSuccessfully);
+        Assert.Equal(silent.AnchoredAt + TimeSpan.FromSeconds(20).Ticks - 1, (await waiting).AnchoredAt);
     }
 
     [Fact]
@@ -93,6 +91,13 @@ public sealed class InProcessTests
             Assert.True(await slow.MoveNextAsync());
             Assert.Equal(_clock.Now + TimeSpan.FromSeconds(10 + kept).Ticks, slow.Current.EndsAt);
         }
+    }
+
+    private void Pass(TimeSpan time, Node? running = null)
+    {
+        var end = _clock.Now + time.Ticks;
+        while (_clock.FireNext(end))
+            running?.Pump();
     }
 
     private static Candidacy Stand(string node, int priority = 0) =>

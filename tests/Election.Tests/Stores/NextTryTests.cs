@@ -26,7 +26,7 @@ public sealed class NextTryTests
     {
         _next.Begin();
         _next.Refused(Seat(SeatKind.Reserved, s_me.ToString(), 1), _clock.Now, 0, 0);
-        Assert.Equal((s_trust + TimeSpan.FromMilliseconds(1)).Ticks, _next.At);
+        Assert.Equal((s_trust + TimeSpan.FromMilliseconds(1)).Ticks, _next.Prospect.DueAt(_clock));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class NextTryTests
         _next.Begin();
         _next.Refused(Seat(SeatKind.Reserved, s_me.ToString(), 1), _clock.Now, 0, 0);
         Assert.True(_next.Told(Seat(SeatKind.Reserved, s_me.ToString(), 2)));
-        Assert.Equal(long.MinValue, _next.At);
+        Assert.Equal(long.MinValue, _next.Prospect.DueAt(_clock));
     }
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class NextTryTests
         _next.Begin();
         Assert.True(_next.Told(Seat(SeatKind.Reserved, "next#1", 2)));
         _next.Refused(own ? Seat(SeatKind.Reserved, s_me.ToString(), 1) : Seat(SeatKind.Free, string.Empty, 1), _clock.Now, 0, 0);
-        Assert.InRange(_next.At, s_grace.Ticks, s_grace.Ticks * 2);
+        Assert.InRange(_next.Prospect.DueAt(_clock), s_grace.Ticks, s_grace.Ticks * 2);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class NextTryTests
         _next.Begin();
         _next.Refused(Seat(SeatKind.Reserved, s_me.ToString(), 2), _clock.Now, 0, 0);
         Assert.False(_next.Told(Seat(SeatKind.Reserved, s_me.ToString(), 1)));
-        Assert.Equal((s_trust + TimeSpan.FromMilliseconds(1)).Ticks, _next.At);
+        Assert.Equal((s_trust + TimeSpan.FromMilliseconds(1)).Ticks, _next.Prospect.DueAt(_clock));
     }
 
     private static SeatState Seat(SeatKind kind, string holder, long number) => new(

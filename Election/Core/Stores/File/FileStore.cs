@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
@@ -103,15 +102,8 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken)
     {
         lock (_gate)
-            _observations ??= new Observations(Kind, WatchAsync);
+            _observations ??= new Observations(Kind, seat => Of(seat.Election).Seat.Watch(seat));
         return _observations.ObserveAsync(election, cancellationToken);
-    }
-
-    private async IAsyncEnumerable<Sighting> WatchAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposing.Token);
-        await foreach (var sighting in Of(election).Seat.ObserveAsync(ending.Token))
-            yield return sighting;
     }
 
     /// <inheritdoc/>
@@ -168,6 +160,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     public async ValueTask DisposeAsync()
     {
         await _disposing.CancelAsync();
+        _observations?.Close(new ObjectDisposedException(nameof(FileStore)));
         FolderWatch? watch;
         lock (_gate)
             (watch, _watch) = (_watch, null);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
 
@@ -10,6 +11,10 @@ namespace AspireElection.Stores.Files;
 internal sealed record LastTerm(long Number, string Text, TermRecord? Record, long SeenAt)
 {
     public bool SameAs(LastTerm? other) => other is not null && Number == other.Number && Text == other.Text;
+
+    public Sighting ToSighting(TimeProvider clock) => Record is { Released: false } held
+        ? new Sighting(held.Leader, SeenAt + held.Lease.ToTicksOf(clock))
+        : new Sighting(null, SeenAt, Record is not null);
 }
 
 /// <summary>The terms of one election: one numbered file each, of which the highest counts.</summary>

@@ -22,6 +22,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     }
 
     private readonly ConcurrentDictionary<string, Election> _elections = new(StringComparer.Ordinal);
+    private Observations? _observations;
     private volatile bool _disposed;
 
     /// <inheritdoc/>
@@ -53,7 +54,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
 
     /// <inheritdoc/>
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
-        Of(election).Seat.ObserveAsync(cancellationToken);
+        LazyInitializer.EnsureInitialized(ref _observations, () => new Observations(dropped, seat => Of(seat.Election).Seat.Watch(seat)))
+            .ObserveAsync(election, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
@@ -123,6 +125,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     public ValueTask DisposeAsync()
     {
         _disposed = true;
+        _observations?.Close(new ObjectDisposedException(nameof(InProcessStore)));
         foreach (var election in _elections.Values)
             election.Seat.Dispose();
         return ValueTask.CompletedTask;
@@ -141,13 +144,12 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     private Election Of(string name)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        return _elections.GetOrAdd(
-            name, static (n, made) => new Election(n, made.Clock, () => made.Dropped?.Invoke(n)), (Clock: clock, Dropped: dropped));
+        return _elections.GetOrAdd(name, static (_, clock) => new Election(clock), clock);
     }
 
-    private sealed class Election(string name, TimeProvider clock, Action dropped)
+    private sealed class Election(TimeProvider clock)
     {
-        public Seat Seat { get; } = new(name, clock, dropped);
+        public Seat Seat { get; } = new(clock);
 
         public MemberList Members { get; private set; } = new(clock);
 

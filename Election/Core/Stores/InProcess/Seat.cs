@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.InProcess;
@@ -8,37 +7,27 @@ namespace AspireElection.Stores.InProcess;
 /// A free seat is not given to a waiter but reserved for it, and the waiter takes it itself: trust is anchored at
 /// its own taking, and a waiter that hangs costs the others one turn instead of a lease.
 /// </remarks>
-internal sealed class Seat : IDisposable
+internal sealed class Seat : ISeatWatch, IDisposable
 {
-    /// <summary>News that wait for a slow observer; it is given the newest.</summary>
-    private const int ObserverCapacity = 4;
-
-    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(250);
-
     private readonly TimeProvider _clock;
-    private readonly string _election;
     private readonly Lock _gate = new();
-    private readonly SortedSet<Waiter> _line = new(Waiter.ByRank);
-    private readonly FanOut<Sighting> _observers;
+    private readonly SortedSet<InProcessPlaceInLine> _line = new(InProcessPlaceInLine.ByRank);
     private readonly ITimer _timer;
     private Term? _term;
-    private Leader? _leader;
-    private long _endsAt;
-    private bool _released;
-    private Waiter? _turn;
+    private volatile Sighting _state = new(null, 0);
+    private volatile ObservedSeat? _observed;
+    private InProcessPlaceInLine? _turn;
     private long _turnEndsAt;
     private long _firstToken;
     private long _lastToken;
     private long _arrivals;
     private bool _closed;
 
-    public Seat(string election, TimeProvider clock, Action dropped)
+    public Seat(TimeProvider clock)
     {
-        _observers = new FanOut<Sighting>(ObserverCapacity, dropped);
-        _election = election;
         _clock = clock;
         _timer = clock.CreateTimer(
-            static seat => ((Seat)seat!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static seat => ((Seat)seat!).CatchUp(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>How many stand in line.</summary>
@@ -51,35 +40,52 @@ internal sealed class Seat : IDisposable
         }
     }
 
-    public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        var waiter = new Waiter(candidacy, Interlocked.Increment(ref _arrivals));
-        // Not Task.WaitAsync: it hops over the thread pool, and a simulation could not replay the order.
-        using var cancellation = cancellationToken.UnsafeRegister(static w => ((Waiter)w!).Call(), waiter);
-        try
-        {
-            while (true)
-            {
-                lock (_gate)
-                {
-                    ObjectDisposedException.ThrowIf(_closed, typeof(InProcessStore));
-                    cancellationToken.ThrowIfCancellationRequested();
-                    // Again where it came too late for its turn.
-                    _line.Add(waiter);
-                    waiter.Listen();
-                    Settle();
-                    if (TryTake(waiter) is { } grant)
-                        return grant;
-                }
+    public Sighting Newest => _state;
 
-                await waiter.Called;
-            }
-        }
-        finally
+    public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
+        LeaseWaiter.AcquireAsync(new InProcessPlaceInLine(this, _clock, candidacy, Interlocked.Increment(ref _arrivals)), _clock, cancellationToken);
+
+    /// <summary>Puts a waiter in line, again where it came too late for its turn. Whether it may take the seat.</summary>
+    public bool LineUp(InProcessPlaceInLine waiter)
+    {
+        lock (_gate)
         {
-            lock (_gate)
-                Leave(waiter);
+            ObjectDisposedException.ThrowIf(_closed, typeof(InProcessStore));
+            _line.Add(waiter);
+            Settle();
+            return MayTake(waiter);
+        }
+    }
+
+    public Grant? Take(InProcessPlaceInLine waiter)
+    {
+        lock (_gate)
+        {
+            if (!MayTake(waiter))
+                return null;
+            var candidacy = waiter.Candidacy;
+            var anchor = _clock.GetTimestamp();
+            var utc = _clock.GetUtcNow();
+            bool? givenBack = _term is not null || _lastToken == 0 ? null : _state.Released;
+            _lastToken = FencingToken.Next(_lastToken, candidacy.HighestToken, (utc - DateTimeOffset.UnixEpoch).Ticks / 10);
+            if (_firstToken == 0)
+                _firstToken = _lastToken;
+            _turn = null;
+            _term = new Term(candidacy.Election, candidacy.Id, _lastToken);
+            var leader = new Leader(candidacy.Id.NodeId, candidacy.Id.Incarnation, candidacy.Address, _lastToken, utc);
+            Show(new Sighting(leader, anchor + candidacy.LeaseDuration.ToTicksOf(_clock)));
+            return new Grant(_term, anchor) { GivenBack = givenBack };
+        }
+    }
+
+    public void Leave(InProcessPlaceInLine waiter)
+    {
+        lock (_gate)
+        {
+            _line.Remove(waiter);
+            if (_turn == waiter)
+                _turn = null;
+            Settle();
         }
     }
 
@@ -90,8 +96,7 @@ internal sealed class Seat : IDisposable
             Settle();
             if (_term != term)
                 return RenewAnswer.Lost;
-            _endsAt = _clock.After(lease);
-            _observers.Publish(Now());
+            Show(_state with { EndsAt = _clock.After(lease) });
             Settle();
             return RenewAnswer.Renewed;
         }
@@ -109,20 +114,19 @@ internal sealed class Seat : IDisposable
         }
     }
 
-    public async IAsyncEnumerable<Sighting> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>The seat is its own watch: it tells each change as it makes it.</summary>
+    public ISeatWatch Watch(ObservedSeat observed)
     {
-        Subscription<Sighting> subscription;
-        lock (_gate)
-        {
-            Settle();
-            subscription = _observers.Subscribe(Now());
-        }
+        // A fence: either a change finds these observers, or they find the change.
+        Interlocked.Exchange(ref _observed, observed);
+        return this;
+    }
 
-        using (subscription)
-        {
-            await foreach (var sighting in subscription.ReadAsync(cancellationToken))
-                yield return sighting;
-        }
+    void ISeatWatch.Begin() => CatchUp();
+
+    void ISeatWatch.End()
+    {
+        // Nothing runs for observers alone.
     }
 
     /// <summary>Forgets holder and tokens, as a store does that lost its data; the line goes on waiting.</summary>
@@ -143,13 +147,12 @@ internal sealed class Seat : IDisposable
         {
             _closed = true;
             _timer.Dispose();
-            _observers.Complete(new ObjectDisposedException(nameof(InProcessStore)));
             foreach (var waiter in _line)
-                waiter.Call();
+                waiter.Wake.Set();
         }
     }
 
-    private void OnTimer()
+    private void CatchUp()
     {
         lock (_gate)
             Settle();
@@ -161,73 +164,37 @@ internal sealed class Seat : IDisposable
         if (_closed)
             return;
         var now = _clock.GetTimestamp();
-        if (_term is not null && now >= _endsAt)
+        if (_term is not null && now >= _state.EndsAt)
             Vacate(released: false);
         if (_turn is not null && now >= _turnEndsAt)
             _turn = null;
         if (_term is null && _turn is null && _line.FirstOrDefault(w => FreeFor(w) <= now) is { } next)
         {
             _line.Remove(next);
-            var turn = next.Candidacy.LeaseDuration / 4;
             _turn = next;
-            _turnEndsAt = now + (turn < LongestTurn ? turn : LongestTurn).ToTicksOf(_clock);
-            next.Call();
+            _turnEndsAt = now + Prospect.TurnOf(next.Candidacy.LeaseDuration).ToTicksOf(_clock);
+            next.Wake.Set();
         }
 
-        LookAgainAt(_term is not null ? _endsAt : _turn is not null ? _turnEndsAt : NextFree());
+        var due = _term is not null ? _state.EndsAt : _turn is not null ? _turnEndsAt : _line.Min(w => (long?)FreeFor(w));
+        _timer.Change(due is { } at ? _clock.Until(at).ForTimer() : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    private Grant? TryTake(Waiter waiter)
-    {
-        var candidacy = waiter.Candidacy;
-        var own = _term is not null && _term.Candidate == candidacy.Id;
-        if (!own && (_term is not null || _turn != waiter))
-            return null;
-        var anchor = _clock.GetTimestamp();
-        var utc = _clock.GetUtcNow();
-        bool? givenBack = own || _lastToken == 0 ? null : _released;
-        _lastToken = FencingToken.Next(_lastToken, candidacy.HighestToken, (utc - DateTimeOffset.UnixEpoch).Ticks / 10);
-        if (_firstToken == 0)
-            _firstToken = _lastToken;
-        _turn = null;
-        _term = new Term(_election, candidacy.Id, _lastToken);
-        _leader = new Leader(candidacy.Id.NodeId, candidacy.Id.Incarnation, candidacy.Address, _lastToken, utc);
-        _endsAt = anchor + candidacy.LeaseDuration.ToTicksOf(_clock);
-        _observers.Publish(Now());
-        return new Grant(_term, anchor) { GivenBack = givenBack };
-    }
-
-    private void Leave(Waiter waiter)
-    {
-        _line.Remove(waiter);
-        if (_turn == waiter)
-            _turn = null;
-        Settle();
-    }
+    /// <summary>In its turn, or where it holds the seat without knowing.</summary>
+    private bool MayTake(InProcessPlaceInLine waiter) => _term is null ? _turn == waiter : _term.Candidate == waiter.Candidacy.Id;
 
     private void Vacate(bool released)
     {
         _term = null;
-        _leader = null;
-        _released = released;
-        _observers.Publish(Now());
+        Show(new Sighting(null, _clock.GetTimestamp(), released));
     }
 
-    private Sighting Now() => _leader is null
-        ? new Sighting(null, _clock.GetTimestamp(), _released)
-        : new Sighting(_leader, _endsAt);
+    private void Show(Sighting state)
+    {
+        Interlocked.Exchange(ref _state, state);
+        _observed?.Tell();
+    }
 
     /// <summary>From when the waiter may take a free seat.</summary>
-    private long FreeFor(Waiter waiter) => waiter.Candidacy.LostUntil(_clock, token => token >= _firstToken && token <= _lastToken);
-
-    private long NextFree() => _line.Count == 0 ? long.MaxValue : _line.Min(FreeFor);
-
-    private void LookAgainAt(long timestamp)
-    {
-        // Rounded up: timers know whole milliseconds, and one that is early would look again and again.
-        var due = timestamp == long.MaxValue
-            ? Timeout.InfiniteTimeSpan
-            : TimeSpan.FromMilliseconds(Math.Ceiling(_clock.Until(timestamp).TotalMilliseconds));
-        _timer.Change(due, Timeout.InfiniteTimeSpan);
-    }
+    private long FreeFor(InProcessPlaceInLine waiter) => waiter.Candidacy.LostUntil(_clock, token => token >= _firstToken && token <= _lastToken);
 }

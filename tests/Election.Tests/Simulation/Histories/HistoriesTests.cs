@@ -38,6 +38,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(8800690, StoreKind.Folder)]
     [InlineData(1038, StoreKind.Queue)]
     [InlineData(1291, StoreKind.Queue)]
+    [InlineData(1479, StoreKind.Queue)]
     [InlineData(2888, StoreKind.Queue)]
     [InlineData(3247, StoreKind.Queue)]
     [InlineData(5219, StoreKind.Queue)]

@@ -8,6 +8,7 @@ internal sealed class FolderClient : StoreClient, ISeatFolder
     private readonly FolderServer _server;
     private readonly History _history;
     private readonly FileSeat _seat;
+    private readonly Observations _observations;
     private readonly List<Action> _listeners = [];
     private readonly HashSet<FolderFile> _locked = [];
 
@@ -16,6 +17,7 @@ internal sealed class FolderClient : StoreClient, ISeatFolder
     {
         (_server, _history) = (server, history);
         _seat = new FileSeat(this, line.Host.Clock);
+        _observations = new Observations(Kind, _seat.Watch);
     }
 
     public override string Kind => "file";
@@ -33,7 +35,7 @@ internal sealed class FolderClient : StoreClient, ISeatFolder
 
     public override ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => _seat.ReleaseAsync(term);
 
-    public override IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) => _seat.ObserveAsync(cancellationToken);
+    public override IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) => _observations.ObserveAsync(election, cancellationToken);
 
     public ValueTask<IReadOnlyList<string>> NamesAsync(string extension) => DoAsync("list", () => _server.Names(extension));
 

@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// answered alike, by a look and a new watch from there. One over a dead line does not end: it is left when it was silent for so long that a
 /// living leader would have renewed.
 /// </remarks>
-internal sealed class SeatWatch(LeaseApi api, string name)
+internal sealed class SeatCache(LeaseApi api, string name)
 {
     /// <summary>A seat that nobody holds has no news to miss but a new leader.</summary>
     private static readonly TimeSpan s_quietWhenFree = TimeSpan.FromSeconds(30);
@@ -17,38 +17,55 @@ internal sealed class SeatWatch(LeaseApi api, string name)
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
-    private readonly List<Listener> _listeners = [];
+
+    /// <summary>Each with what ended its watch.</summary>
+    private readonly Dictionary<Sleeper, StoreUnavailableException?> _listeners = [];
+
     private CancellationTokenSource? _watching;
     private SeatView? _newest;
     private long _heardAt;
-    private volatile bool _isCurrent;
+    private bool _isCurrent;
 
     /// <summary>Null before the first look. It may be old where nobody listens: then the server refuses what is built on it.</summary>
     public SeatView? Newest => Volatile.Read(ref _newest);
 
-    /// <summary>
-    /// The same, but null until it is watched, and while the server has not answered after a watch that ended: a seat that was seen before would be
-    /// taken in vain then, and again by the server once it goes on, for somebody who has long given up.
-    /// </summary>
-    public SeatView? Current => _isCurrent ? Newest : null;
-
     private TimeProvider Clock => api.Clock;
 
-    /// <summary>Wakes the listener at each new version, and when the server is away.</summary>
-    public Listener Listen(Wake wake)
+    /// <summary>Wakes the listener at each new version, and when the server is away. Does nothing for one that listens.</summary>
+    public void Listen(Sleeper listener)
     {
-        var listener = new Listener(this, wake);
         lock (_gate)
         {
-            _listeners.Add(listener);
-            if (_watching is null)
+            if (_listeners.TryAdd(listener, null) && _watching is null)
             {
                 var watching = _watching = new CancellationTokenSource();
                 _ = Apart.Start(() => WatchAsync(watching));
             }
         }
+    }
 
-        return listener;
+    public void StopListening(Sleeper listener)
+    {
+        CancellationTokenSource? last = null;
+        lock (_gate)
+        {
+            if (_listeners.Remove(listener) && _listeners.Count == 0)
+                (last, _watching, _isCurrent) = (_watching, null, false);
+        }
+
+        // Not on this thread, which may have been granted the seat: what waited for the watch goes on with it.
+        _ = last?.CancelAsync();
+    }
+
+    /// <summary>
+    /// The newest, but null until it is watched, and while the server has not answered after a watch that ended: a seat that was seen before would be
+    /// taken in vain then, and again by the server once it goes on, for somebody who has long given up.
+    /// </summary>
+    /// <exception cref="StoreUnavailableException">The server is away, and this listener hears nothing any more.</exception>
+    public SeatView? CurrentFor(Sleeper listener)
+    {
+        lock (_gate)
+            return _listeners[listener] is { } trouble ? throw trouble : _isCurrent ? _newest : null;
     }
 
     /// <summary>Asks the server for the Lease as it is now.</summary>
@@ -97,8 +114,7 @@ internal sealed class SeatWatch(LeaseApi api, string name)
             _heardAt = Clock.GetTimestamp();
             var newest = new SeatView(lease, number, _heardAt);
             Volatile.Write(ref _newest, newest);
-            foreach (var listener in _listeners)
-                listener.Wake();
+            WakeAll();
             return newest;
         }
     }
@@ -140,8 +156,9 @@ internal sealed class SeatWatch(LeaseApi api, string name)
             if (_watching != watching)
                 return;
             (_watching, _isCurrent) = (null, false);
-            foreach (var listener in _listeners)
-                listener.Fail(trouble);
+            foreach (var listener in _listeners.Keys.ToList())
+                _listeners[listener] = trouble;
+            WakeAll();
         }
     }
 
@@ -152,9 +169,14 @@ internal sealed class SeatWatch(LeaseApi api, string name)
             if (_isCurrent == isCurrent || _watching != watching)
                 return;
             _isCurrent = isCurrent;
-            foreach (var listener in _listeners)
-                listener.Wake();
+            WakeAll();
         }
+    }
+
+    private void WakeAll()
+    {
+        foreach (var listener in _listeners.Keys)
+            listener.Set();
     }
 
     private async Task FollowAsync(string version, CancellationToken cancellationToken)
@@ -182,39 +204,4 @@ internal sealed class SeatWatch(LeaseApi api, string name)
 
     /// <summary>A living leader has renewed once or twice within this time.</summary>
     private TimeSpan Quiet => (Newest is { IsHeld: true } held ? held.Duration * 0.75 : s_quietWhenFree).ForTimer();
-
-    /// <summary>Who wants to hear of the seat, until it is disposed.</summary>
-    internal sealed class Listener(SeatWatch watch, Wake wake) : IDisposable
-    {
-        private volatile StoreUnavailableException? _trouble;
-
-        /// <exception cref="StoreUnavailableException">The server is away, and nothing is heard any more.</exception>
-        public void ThrowIfDeaf()
-        {
-            if (_trouble is { } trouble)
-                throw trouble;
-        }
-
-        public void Wake() => wake.Set();
-
-        public void Fail(StoreUnavailableException? trouble)
-        {
-            _trouble = trouble;
-            wake.Set();
-        }
-
-        public void Dispose()
-        {
-            CancellationTokenSource? last = null;
-            lock (watch._gate)
-            {
-                watch._listeners.Remove(this);
-                if (watch._listeners.Count == 0)
-                    (last, watch._watching, watch._isCurrent) = (watch._watching, null, false);
-            }
-
-            // Not on this thread, which may have been granted the seat: what waited for the watch goes on with it.
-            _ = last?.CancelAsync();
-        }
-    }
 }

@@ -8,10 +8,8 @@ namespace AspireElection.Stores.Redis;
 /// end that it was last told, as when a leader died and nobody follows it. It goes on while this process leads and hears
 /// mostly itself: another's term over a wiped server is heard of here, long before the next renewal is refused.
 /// </summary>
-internal sealed class SeatWatch(RedisCalls calls, ObservedSeat seat)
-    : Turns(calls.Clock, s_slice), ISeatWatch, IConnectionListener
+internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : SeatWatch(seat, calls.Clock), IConnectionListener
 {
-    private static readonly TimeSpan s_slice = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(10);
 
     /// <summary>Those in line try right after the end; their success is told, and need not be looked for.</summary>
@@ -21,19 +19,10 @@ internal sealed class SeatWatch(RedisCalls calls, ObservedSeat seat)
     private bool _listens;
     private volatile bool _news;
     private volatile bool _broken;
-    private volatile bool _over;
-    private CancellationTokenSource? _asking;
 
-    public Sighting? Newest => _heard.Newest is { State: { } state, EndsAt: var endsAt } ? state.ToSighting(endsAt) : null;
+    public override Sighting? Newest => _heard.Newest is { State: { } state, EndsAt: var endsAt } ? state.ToSighting(endsAt) : null;
 
-    public void Begin() => BeginTurns();
-
-    public void End()
-    {
-        _over = true;
-        Set();
-        _asking?.Cancel();
-    }
+    private RedisChannel News => RedisKeys.News(calls.ChannelPrefix(Seat.Election));
 
     /// <summary>What is told while the connection is down is lost.</summary>
     public void ConnectionBroke()
@@ -47,53 +36,19 @@ internal sealed class SeatWatch(RedisCalls calls, ObservedSeat seat)
         // The break before it has ended this watch.
     }
 
-    protected override async ValueTask<long?> TurnAsync(bool woken)
+    protected override async ValueTask<long> LookAsync(bool woken)
     {
-        try
-        {
-            if (!_listens)
-                await ListenAsync();
-            else if (!woken)
-                await AskAsync(LookAsync);
-            if (!_over)
-            {
-                TellNews();
-                return _broken ? throw calls.Broken() : QuietUntil();
-            }
-
-            Over(null);
-        }
-        catch (Exception exception)
-        {
-            // Whatever ended the watch is told to its observers, who observe anew.
-            Over(exception);
-        }
-
-        return null;
-    }
-
-    private void Over(Exception? reason)
-    {
-        calls.Unsubscribe(News, HearNews);
-        seat.End(reason);
-    }
-
-    private async ValueTask ListenAsync()
-    {
+        if (!_listens)
+            await AskAsync(cut => calls.SubscribeAsync(News, HearNews, RedisCalls.LongestWait, cut));
         _listens = true;
-        await AskAsync(cut => calls.SubscribeAsync(News, HearNews, RedisCalls.LongestWait, cut));
-        await AskAsync(LookAsync);
+        if (!woken)
+            await AskAsync(ReadAsync);
+        if (Interlocked.Exchange(ref _news, false))
+            Seat.Tell();
+        return _broken ? throw calls.Broken() : QuietUntil();
     }
 
-    private RedisChannel News => RedisKeys.News(calls.ChannelPrefix(seat.Election));
-
-    private void TellNews()
-    {
-        if (!_news)
-            return;
-        _news = false;
-        seat.Tell();
-    }
+    protected override void StopListening() => calls.Unsubscribe(News, HearNews);
 
     private long QuietUntil() => _heard.Newest switch
     {
@@ -105,30 +60,24 @@ internal sealed class SeatWatch(RedisCalls calls, ObservedSeat seat)
     /// <summary>A lost answer is waited for as long as any: what is told meanwhile must not wait behind it.</summary>
     private async ValueTask AskAsync(Func<CancellationToken, ValueTask> ask)
     {
-        // Never disposed, because it may be cancelled in the moment in which the server answers.
-        var asking = new CancellationTokenSource();
-        Interlocked.Exchange(ref _asking, asking);
+        var cut = BeginRequest();
         try
         {
-            if (!_news && !_over)
-                await ask(asking.Token);
+            if (!_news)
+                await ask(cut);
         }
-        catch (OperationCanceledException) when (_news || _over)
+        catch (OperationCanceledException) when (_news)
         {
-            // It was told instead, or nobody wants to know any more.
-        }
-        finally
-        {
-            _asking = null;
+            // It was told instead.
         }
     }
 
-    private async ValueTask LookAsync(CancellationToken cancellationToken)
+    private async ValueTask ReadAsync(CancellationToken cancellationToken)
     {
         var askedAt = calls.Clock.GetTimestamp();
         var before = _heard.Newest.State;
         var answer = await calls.SeatAsync(
-            RedisScript.Look, seat.Election, string.Empty, [], RedisCalls.LongestWait, cancellationToken);
+            RedisScript.Look, Seat.Election, string.Empty, [], RedisCalls.LongestWait, cancellationToken);
         var state = SeatState.Parse((string[])answer!, before);
         var unchanged = state.Kind == SeatKind.Free && before?.Kind == SeatKind.Free && state.Token == before.Token;
         if (_heard.Hear(state, askedAt) && !unchanged)
@@ -140,7 +89,6 @@ internal sealed class SeatWatch(RedisCalls calls, ObservedSeat seat)
         if (SeatState.FromMessage(message, _heard.Newest.State) is not { } state || !_heard.Hear(state, long.MinValue))
             return;
         _news = true;
-        Set();
-        _asking?.Cancel();
+        Interrupt();
     }
 }

@@ -1,0 +1,24 @@
+namespace AspireElection.Stores.Kubernetes;
+
+/// <summary>Watches one seat: it passes on each version of the Lease that this process hears of.</summary>
+internal sealed class KubernetesSeatWatch(SeatCache cache, TimeProvider clock, ObservedSeat seat) : SeatWatch(seat, clock)
+{
+    private readonly TimeProvider _clock = clock;
+    private volatile SeatView? _told;
+
+    public override Sighting? Newest => _told?.ToSighting(_clock);
+
+    protected override ValueTask<long> LookAsync(bool woken)
+    {
+        cache.Listen(this);
+        if (cache.CurrentFor(this) is { } newest && newest != _told)
+        {
+            _told = newest;
+            Seat.Tell();
+        }
+
+        return new(long.MaxValue);
+    }
+
+    protected override void StopListening() => cache.StopListening(this);
+}
