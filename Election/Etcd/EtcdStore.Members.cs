@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
@@ -11,9 +10,7 @@ namespace AspireElection.Stores.Etcd;
 public sealed partial class EtcdStore
 {
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), DateTimeOffset> _joined = new();
-
-    /// <summary>Which heartbeat of a member was seen when: its silence is counted from there on this process's own clock.</summary>
-    private readonly ConcurrentDictionary<(string Election, string Key), SeenBeat<long>> _seen = new();
+    private readonly ConcurrentDictionary<string, SilentMembers<long>> _silent = new();
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
@@ -40,12 +37,12 @@ public sealed partial class EtcdStore
             Txn.Of([Txn.Put(key, record.ToJsonString()), Txn.GetAll(EtcdKeys.Members(self.Election)), .. SeatLook.Operations(self.Election, first: 1)]),
             cancellationToken);
         News(self.Election).Hear(SeatLook.Of(answer, 2));
-        return Sorted(self.Election, answer.KeysOf(1));
+        return HearMembers(self.Election, answer.KeysOf(1));
     }
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
-        Sorted(election, await ReadAsync(election, cancellationToken));
+        HearMembers(election, (await _calls.DoAsync(Txn.Of(Txn.GetAll(EtcdKeys.Members(election))), cancellationToken)).KeysOf(0));
 
     /// <inheritdoc/>
     public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
@@ -58,12 +55,11 @@ public sealed partial class EtcdStore
     public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         var removed = 0;
-        foreach (var key in await ReadAsync(election, cancellationToken))
+        await ListAsync(election, cancellationToken);
+        foreach (var (key, modified) in Silent(election).For(nodeTimeout))
         {
-            if (_clock.GetElapsedTime(Look(election, key).Since) <= nodeTimeout)
-                continue;
             // It may have been heard of meanwhile.
-            var removal = new Txn().IfModified(key.Key, key.Modified).Then(Txn.Delete(key.Key));
+            var removal = new Txn().IfModified(key, modified).Then(Txn.Delete(key));
             if ((await _calls.DoAsync(removal, cancellationToken)).Content.Succeeded)
                 removed++;
         }
@@ -71,27 +67,13 @@ public sealed partial class EtcdStore
         return removed;
     }
 
-    private async ValueTask<List<KeyValue>> ReadAsync(string election, CancellationToken cancellationToken) =>
-        (await _calls.DoAsync(Txn.Of(Txn.GetAll(EtcdKeys.Members(election))), cancellationToken)).KeysOf(0);
+    private SilentMembers<long> Silent(string election) => _silent.GetOrAdd(election, static (_, clock) => new(clock), _clock);
 
-    private Member[] Sorted(string election, List<KeyValue> keys)
+    private Member[] HearMembers(string election, List<KeyValue> keys)
     {
-        var here = keys.Select(k => k.Key).ToHashSet();
-        foreach (var gone in _seen.Keys.Where(s => s.Election == election && !here.Contains(s.Key)))
-            _seen.TryRemove(gone, out _);
-        return keys.Select(k => Look(election, k).Member).OfType<Member>().Ranked();
-    }
-
-    /// <summary>The member, null for what is none; and since when its key is as it is.</summary>
-    private (Member? Member, long Since) Look(string election, KeyValue key)
-    {
-        var member = Parse(election, key);
-        var age = (member is null ? TimeSpan.Zero : _calls.Time.Now - member.LastHeartbeat).ToTicksOf(_clock);
-        var seen = _seen.AddOrUpdate(
-            (election, key.Key),
-            _ => SeenBeat<long>.Next(null, key.Modified, _clock.GetTimestamp(), age),
-            (_, before) => SeenBeat<long>.Next(before, key.Modified, _clock.GetTimestamp(), age));
-        return (member, seen.Since);
+        var members = keys.ConvertAll(k => (k.Key, k.Modified, Member: Parse(election, k)));
+        Silent(election).Saw(members.Select(m => (m.Key, m.Modified, _calls.Time.Now - m.Member?.LastHeartbeat)));
+        return members.Select(m => m.Member).OfType<Member>().Ranked();
     }
 
     private static Member? Parse(string election, KeyValue key) => KeyValue.Read(key.Value, record =>

@@ -110,9 +110,7 @@ public sealed class KubernetesStore : IElectionStore
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
-        (await Of(election).Ledger.ReadAsync(cancellationToken)).Values
-            .Where(v => v.Key.StartsWith(prefix, StringComparison.Ordinal))
-            .ToDictionary(StringComparer.Ordinal);
+        (await Of(election).Ledger.ReadAsync(cancellationToken)).Read(prefix);
 
     /// <inheritdoc/>
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
@@ -131,7 +129,7 @@ public sealed class KubernetesStore : IElectionStore
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        (await Of(election).Ledger.ReadAsync(cancellationToken)).Logs.TryGetValue(log, out var entries) ? entries : [];
+        (await Of(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
 
     /// <summary>Closes the lines to the server; seats that are still held end with their leases.</summary>
     public ValueTask DisposeAsync()

@@ -11,7 +11,7 @@ internal sealed class LeaseSeat(LeaseApi api, string election, SeatCache cache, 
     private const int MostRounds = 10;
 
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
-        LeaseWaiter.AcquireAsync(new KubernetesPlaceInLine(this, cache, line, members.Silent, api.Clock, candidacy), api.Clock, cancellationToken);
+        LeaseWaiter.AcquireAsync(new KubernetesPlaceInLine(this, cache, line, members, api.Clock, candidacy), api.Clock, cancellationToken);
 
     public ISeatWatch Watch(ObservedSeat seat) => new KubernetesSeatWatch(cache, api.Clock, seat);
 

@@ -21,7 +21,7 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
     {
         if (_leader == self && lease.IsWatched && _unwritten++ < MostUnwritten)
         {
-            lease.Silent.Hear(self.Id, api.Clock.GetTimestamp());
+            lease.HeardOf(self.Id, api.Clock.GetTimestamp());
             return new RecalledMembers(Members(lease.Newest));
         }
 
@@ -62,13 +62,13 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
     {
         if (lease.IsWatched)
         {
-            if (lease.Silent.For(nodeTimeout).Length == 0)
+            if (lease.Silent.For(nodeTimeout).Count == 0)
                 return 0;
             // Over a dead line everybody seems silent.
             lease.EndWatch();
         }
 
-        var removed = await lease.RemoveAsync(() => WithPlaces(lease.Silent.For(nodeTimeout)), cancellationToken);
+        var removed = await lease.RemoveAsync(() => WithPlaces(lease.Silent.For(nodeTimeout).Keys), cancellationToken);
         return removed.Count(k => k.StartsWith(MembersLease.MemberPrefix, StringComparison.Ordinal));
     }
 
@@ -77,7 +77,7 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
     /// <summary>The place in line of a member; both prefixes are of one length.</summary>
     private static string PlaceOf(string key) => MembersLease.WaiterPrefix + key[MembersLease.MemberPrefix.Length..];
 
-    private static string[] WithPlaces(string[] keys) => [.. keys.Union(keys.Select(PlaceOf))];
+    private static string[] WithPlaces(ICollection<string> keys) => [.. keys.Union(keys.Select(PlaceOf))];
 
     private void LeadsNoMore(CandidateId id)
     {

@@ -29,7 +29,7 @@ internal sealed class MembersLease(LeaseApi api, string name)
     /// <summary>Whether what changes is heard by itself.</summary>
     public bool IsWatched => _watch.IsOn;
 
-    public SilentMembers Silent { get; } = new(api);
+    public SilentMembers<string> Silent { get; } = new(api.Clock);
 
     /// <summary>What a member or a waiter is called in an annotation, whose name may be short only.</summary>
     public static string KeyOf(CandidateId id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}")).AsSpan(0, 16));
@@ -105,6 +105,14 @@ internal sealed class MembersLease(LeaseApi api, string name)
 
     public void EndWatch() => _watch.End();
 
+    /// <summary>A leader's renewal is its heartbeat.</summary>
+    public void HeardOf(CandidateId leader, long at) => Silent.Heard(MemberPrefix + KeyOf(leader), at);
+
+    /// <summary>A member, or a waiter that may have died before its first heartbeat.</summary>
+    private static bool IsBeat(string key, IDictionary<string, string> all) =>
+        key.StartsWith(MemberPrefix, StringComparison.Ordinal) ||
+        (key.StartsWith(WaiterPrefix, StringComparison.Ordinal) && !all.ContainsKey(MemberPrefix + key[WaiterPrefix.Length..]));
+
     /// <summary>Keeps what is newest.</summary>
     private IDictionary<string, string> Hear(V1Lease? lease)
     {
@@ -115,7 +123,8 @@ internal sealed class MembersLease(LeaseApi api, string name)
             if (heard.Lease != _newest.Lease || heard.Number >= _newest.Number)
             {
                 Volatile.Write(ref _newest, heard);
-                Silent.Hear(heard.Annotations);
+                Silent.Saw(heard.Annotations.Where(a => IsBeat(a.Key, heard.Annotations))
+                    .Select(a => (a.Key, a.Value, api.Time.Now - Parse(a.Value, LeaseJson.Default.Member)?.LastHeartbeat)));
             }
         }
 

@@ -3,7 +3,7 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Kubernetes;
 
 /// <summary>How a follower waits on Kubernetes: a watch tells it each version of the Lease. It lines up only where it has to wait.</summary>
-internal sealed class KubernetesPlaceInLine(LeaseSeat seat, SeatCache cache, WaitingLine line, SilentMembers silent, TimeProvider clock, Candidacy candidacy)
+internal sealed class KubernetesPlaceInLine(LeaseSeat seat, SeatCache cache, WaitingLine line, MembersLease members, TimeProvider clock, Candidacy candidacy)
     : IPlaceInLine
 {
     /// <summary>How many waiters are given a moment each before all that come after them try at once.</summary>
@@ -30,7 +30,7 @@ internal sealed class KubernetesPlaceInLine(LeaseSeat seat, SeatCache cache, Wai
         if (_seen.Leader is { } leader)
         {
             candidacy.Saw(_seen.ToSighting(clock));
-            silent.Hear(new CandidateId(leader.NodeId, leader.Incarnation), _seen.SeenAt);
+            members.HeardOf(new CandidateId(leader.NodeId, leader.Incarnation), _seen.SeenAt);
         }
 
         var prospect = ProspectOf(_seen);

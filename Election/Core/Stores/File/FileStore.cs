@@ -49,7 +49,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
             var folder = new StoreFolder(directory, TimeProvider.System);
             return folder.Use(() =>
             {
-                StoreFolder.Create(folder.Seats);
+                Directory.CreateDirectory(folder.Seats);
                 using var trial = new FileStream(
                     Path.Combine(folder.Root, StoreFolder.UniqueName()), FileMode.CreateNew, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose);
                 return (string?)null;
@@ -118,8 +118,11 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         Use(election, files => files.Members.List(), cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        await Use(election, files => Done(() => files.Members.Leave(id)), cancellationToken);
+    public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        await _folder.Do(() => Of(election).Members.Leave(id));
+    }
 
     /// <inheritdoc/>
     public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
@@ -128,10 +131,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken) =>
-        Use<IReadOnlyDictionary<string, string>>(
-            election,
-            files => files.Ledger.Read().Values.Where(v => v.Key.StartsWith(prefix, StringComparison.Ordinal)).ToDictionary(),
-            cancellationToken);
+        Use(election, files => files.Ledger.Read().Read(prefix), cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
@@ -153,8 +153,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<string>> ReadLogAsync(
         string election, string log, CancellationToken cancellationToken) =>
-        Use<IReadOnlyList<string>>(
-            election, files => files.Ledger.Read().Logs.TryGetValue(log, out var entries) ? entries : [], cancellationToken);
+        Use(election, files => files.Ledger.Read().ReadLog(log), cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -172,12 +171,6 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         cancellationToken.ThrowIfCancellationRequested();
         var files = Of(election);
         return ValueTask.FromResult(_folder.Use(() => use(files)));
-    }
-
-    private static bool Done(Action act)
-    {
-        act();
-        return true;
     }
 
     private Files Of(string election)

@@ -117,7 +117,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
 
     private void PutUpFence(Term term, (long Token, string Holder) own)
     {
-        StoreFolder.Create(path);
+        Directory.CreateDirectory(path);
         var fence = FileOf(own, FenceExtension);
         using (new FileStream(fence, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete))
         {

@@ -20,14 +20,14 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     private static readonly TimeProvider FilesClock = BootClock.Instance;
 
     private readonly Lock _gate = new();
-    private Dictionary<string, SeenBeat<string>> _seen = [];
+    private readonly SilentMembers<string> _silent = new(clock);
     private Dictionary<string, MemberFile> _read = [];
 
     public IReadOnlyList<Member> Heartbeat(Member self)
     {
         lock (_gate)
         {
-            StoreFolder.Create(path);
+            Directory.CreateDirectory(path);
             var file = FileOf(self.Id);
             var now = clock.GetUtcNow();
             var joined = Parse(StoreFolder.TryRead(file))?.Joined ?? now;
@@ -42,7 +42,8 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     {
         lock (_gate)
         {
-            return Look().OfType<Member>().Ranked();
+            Look();
+            return _read.Values.Select(f => f.Member).OfType<Member>().Ranked();
         }
     }
 
@@ -60,36 +61,14 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
         lock (_gate)
         {
             Look();
-            var oldest = clock.GetTimestamp() - nodeTimeout.ToTicksOf(clock);
-            var stale = _seen.Where(s => s.Value.Since < oldest).Select(s => s.Key).ToList();
-            foreach (var name in stale)
-            {
+            var stale = _silent.For(nodeTimeout);
+            foreach (var name in stale.Keys)
                 File.Delete(Path.Combine(path, name));
-                _seen.Remove(name);
-            }
-
             return stale.Count;
         }
     }
 
-    /// <summary>The members in the files, null for what is none; and since when each is as it is.</summary>
-    private List<Member?> Look()
-    {
-        var members = new List<Member?>();
-        var seen = new Dictionary<string, SeenBeat<string>>();
-        foreach (var (name, text, member) in Files())
-        {
-            var age = (member is null ? TimeSpan.Zero : clock.GetUtcNow() - member.LastHeartbeat).ToTicksOf(clock);
-            var before = _seen.TryGetValue(name, out var known) ? known : (SeenBeat<string>?)null;
-            seen[name] = SeenBeat<string>.Next(before, text, clock.GetTimestamp(), age);
-            members.Add(member);
-        }
-
-        _seen = seen;
-        return members;
-    }
-
-    private IEnumerable<(string Name, string Text, Member? Member)> Files()
+    private void Look()
     {
         var read = new Dictionary<string, MemberFile>();
         foreach (var name in StoreFolder.Names(path, Extension))
@@ -105,10 +84,10 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
             }
 
             read[name] = file;
-            yield return (name, file.Text, file.Member);
         }
 
         _read = read;
+        _silent.Saw(read.Select(f => (f.Key, f.Value.Text, clock.GetUtcNow() - f.Value.Member?.LastHeartbeat)));
     }
 
     private sealed record MemberFile(DateTime Written, long Length, bool WasOld, string Text, Member? Member);

@@ -15,7 +15,7 @@ internal sealed class SeatFolder(string election, StoreFolder folder, Func<Folde
 
     public ValueTask<ISeatFile?> CreateAsync(string name, bool locked) => Do<ISeatFile?>(() =>
     {
-        StoreFolder.Create(_path);
+        Directory.CreateDirectory(_path);
         try
         {
             return new OpenFile(folder, locked
@@ -47,17 +47,9 @@ internal sealed class SeatFolder(string election, StoreFolder folder, Func<Folde
         }
     });
 
-    public async ValueTask ReplaceAsync(string name, string text) => await Do(() =>
-    {
-        folder.Replace(PathOf(name), text);
-        return true;
-    });
+    public ValueTask ReplaceAsync(string name, string text) => folder.Do(() => folder.Replace(PathOf(name), text));
 
-    public async ValueTask DeleteAsync(string name) => await Do(() =>
-    {
-        File.Delete(PathOf(name));
-        return true;
-    });
+    public ValueTask DeleteAsync(string name) => folder.Do(() => File.Delete(PathOf(name)));
 
     public IDisposable Listen(Action changed)
     {
@@ -80,11 +72,7 @@ internal sealed class SeatFolder(string election, StoreFolder folder, Func<Folde
     {
         public string Name { get; } = Path.GetFileName(stream.Name);
 
-        public async ValueTask WriteAsync(string text) => await ValueTask.FromResult(folder.Use(() =>
-        {
-            stream.Write(Encoding.UTF8.GetBytes(text));
-            return true;
-        }));
+        public ValueTask WriteAsync(string text) => folder.Do(() => stream.Write(Encoding.UTF8.GetBytes(text)));
 
         public void Dispose() => stream.Dispose();
     }

@@ -66,7 +66,7 @@ internal sealed class StoreFolder
     /// <param name="durable">Whether it must outlive a crash of the host.</param>
     public void Replace(string path, string text, bool durable = false)
     {
-        Create(_temporary);
+        Directory.CreateDirectory(_temporary);
         Sweep();
         var temporary = Path.Combine(_temporary, UniqueName());
         try
@@ -87,8 +87,6 @@ internal sealed class StoreFolder
             throw;
         }
     }
-
-    public static void Create(string folder) => Directory.CreateDirectory(folder);
 
     /// <summary>A file's content; null when there is no such file.</summary>
     public static string? TryRead(string path)
@@ -117,6 +115,13 @@ internal sealed class StoreFolder
             return [];
         }
     }
+
+    /// <summary>A step without an answer, done when this returns.</summary>
+    public ValueTask Do(Action step) => Use(() =>
+    {
+        step();
+        return ValueTask.CompletedTask;
+    });
 
     public T Use<T>(Func<T> use)
     {

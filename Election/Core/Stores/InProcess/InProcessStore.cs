@@ -92,7 +92,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         string election, string prefix, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(election).Ledger.Read(prefix));
+        return ValueTask.FromResult(Of(election).Ledger.Read(d => d.Read(prefix)));
     }
 
     /// <inheritdoc/>
@@ -100,7 +100,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     {
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        Of(term.Election).Ledger.Write(term, key, value);
+        Of(term.Election).Ledger.Write(term, d => d.Values[key] = value);
         return ValueTask.CompletedTask;
     }
 
@@ -109,7 +109,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     {
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        Of(term.Election).Ledger.Append(term, log, entry, keep);
+        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
+        Of(term.Election).Ledger.Write(term, d => d.Append(log, entry, keep));
         return ValueTask.CompletedTask;
     }
 
@@ -118,7 +119,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         string election, string log, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(election).Ledger.ReadLog(log));
+        return ValueTask.FromResult(Of(election).Ledger.Read(d => d.ReadLog(log)));
     }
 
     /// <inheritdoc/>
