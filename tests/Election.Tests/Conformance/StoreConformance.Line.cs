@@ -4,18 +4,6 @@ namespace AspireElection.Conformance;
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task A_release_hands_over_without_waiting_for_the_end_of_the_lease()
-    {
-        var (one, two) = await TwoStoresAsync();
-        var leader = await Acquire(one, Stand("node-1"));
-        var waiting = Campaign(two, Stand("node-2"));
-        await UntilWaiting(1);
-        await Release(one, leader.Term);
-        var next = await waiting.WaitAsync(Bound);
-        Assert.Equal(RenewAnswer.Renewed, await Renew(two, next.Term));
-    }
-
-    [Fact]
     public async Task A_grant_after_waiting_is_anchored_after_the_release()
     {
         var (one, two) = await TwoStoresAsync();

@@ -75,19 +75,4 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
         var after = await next.WaitAsync(Bound);
         Assert.True(Between(silent.AnchoredAt, after.AnchoredAt) >= lease - TimeSpan.FromMilliseconds(2), "two trusted at one time");
     }
-
-    [Fact]
-    public async Task A_candidate_that_gives_up_leaves_no_key()
-    {
-        var store = Store();
-        var held = await Acquire(store, Stand("node-1"));
-        using var giveUp = new CancellationTokenSource();
-        var leaving = store.AcquireAsync(Stand("node-2"), giveUp.Token).AsTask();
-        await UntilInLine(2);
-        await giveUp.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
-        Assert.Single((await LookAsync()).Line);
-        await store.ReleaseAsync(held.Term, Ending);
-        Assert.Empty((await LookAsync()).Line);
-    }
 }

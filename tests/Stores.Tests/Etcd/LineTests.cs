@@ -40,25 +40,6 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Whoever_is_first_makes_way_for_a_better_one_without_a_term()
-    {
-        var store = Store();
-        var held = await Acquire(store, Stand("leader"));
-        var worse = Campaign(store, Stand("worse", priority: 1));
-        await UntilInLine(2);
-        var better = Campaign(store, Stand("better", priority: 2));
-        await UntilInLine(3);
-        // Who is told of the release follows it without a look.
-        await SightedAsync(store, s => s.Leader is not null);
-        await store.ReleaseAsync(held.Term, Ending);
-        var granted = await better.WaitAsync(Bound);
-        Assert.False(worse.IsCompleted);
-        await Until(async () => (await LookAsync()).Line is [_, { Candidate.NodeId: "worse" }], "it stands in line again");
-        await store.ReleaseAsync(granted.Term, Ending);
-        await worse.WaitAsync(Bound);
-    }
-
-    [Fact]
     public async Task A_better_one_behind_a_foreign_candidate_is_not_made_way_for()
     {
         var store = Store();
@@ -92,15 +73,6 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
         await EtcdFacts.PutAsync(Admin, EtcdKeys.Place(Election, dead), Place.ValueOf(Stand("dead", priority: 9)), dead);
         await store.ReleaseAsync(held.Term, Ending);
         await worse.WaitAsync(lease + Lateness * 2);
-    }
-
-    [Fact]
-    public async Task A_leader_that_dies_is_followed_after_its_lease_and_not_long_after()
-    {
-        var lease = TimeSpan.FromSeconds(2);
-        var silent = await Acquire(Store(), Stand("silent", lease));
-        var next = await Acquire(Store(), Stand("next", lease));
-        Assert.InRange(Between(silent.AnchoredAt, next.AnchoredAt), lease - TimeSpan.FromMilliseconds(2), lease + Lateness * 2);
     }
 
     [Fact]

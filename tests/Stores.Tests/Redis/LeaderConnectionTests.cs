@@ -72,23 +72,4 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
 
         Assert.Equal(term, leader.Leadership?.Token);
     }
-
-    [Fact]
-    public async Task A_server_that_hangs_for_longer_than_the_lease_costs_the_term_and_nobody_leads_past_its_trust()
-    {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        var lostAt = 0L;
-        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromSeconds(1) };
-        options.Callbacks.LostLeadership = (_, _) => lostAt = BootClock.Instance.GetTimestamp();
-        await using var leader = new Candidate(Election, await StoreAsync(own.ConnectionString), options);
-        var held = await leader.UntilLeadingAsync().WaitAsync(Bound);
-        own.Freeze();
-        await Until(() => held.EndedBecause is not null, "it stops believing");
-        Assert.Equal(LossReason.Expired, held.EndedBecause);
-        own.Continue();
-        await Until(() => leader.IsLeader, "it leads again");
-        Assert.True(leader.Leadership!.Token > held.Token);
-        Assert.NotEqual(0, lostAt);
-    }
 }

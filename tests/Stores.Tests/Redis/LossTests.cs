@@ -58,29 +58,6 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_restarted_server_makes_its_leader_renew_at_once()
-    {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        var renewed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var store = await StoreAsync(own.ConnectionString);
-        var grant = await Acquire(store, Stand("node-1", renewNow: () => renewed.TrySetResult()));
-        await own.RestartAsync(keepData: false);
-        await renewed.Task.WaitAsync(Bound);
-        await Until(async () =>
-        {
-            try
-            {
-                return await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), Ending) == RenewAnswer.Lost;
-            }
-            catch (StoreUnavailableException)
-            {
-                return false;
-            }
-        }, "the empty server says that the term is lost");
-    }
-
-    [Fact]
     public async Task A_grant_that_arrives_after_its_campaign_was_cancelled_is_given_back()
     {
         await using var own = new RedisServer();

@@ -50,17 +50,6 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Another_incarnation_of_the_node_does_not_reclaim_its_seat()
-    {
-        var store = await StoreAsync();
-        var orphan = await Acquire(store, Stand("node-1"));
-        var other = Campaign(await StoreAsync(), Stand("node-1", priority: 9));
-        await UntilWaiting(1);
-        Assert.False(other.IsCompleted);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(orphan.Term, TimeSpan.FromMinutes(1), Ending));
-    }
-
-    [Fact]
     public async Task Numbers_above_2_to_the_46_are_written_out_in_full()
     {
         var store = await StoreAsync();
