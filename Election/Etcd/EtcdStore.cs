@@ -12,7 +12,7 @@ namespace AspireElection.Stores.Etcd;
 /// milliseconds by the next in line, a killed one at most its lease and a second later. An idle follower sends three
 /// requests a lease at most. A store has one watch open for all its elections, and each candidate one of its own. Requests
 /// are bounded by a third of the lease, those without a lease by 5 s. What holds over a wiped server stands in
-/// <see cref="Candidacy.LastSeen"/> and <see cref="FencingToken"/>.
+/// <see cref="Candidacy.KnownTerms"/> and <see cref="FencingToken"/>.
 /// </remarks>
 public sealed partial class EtcdStore : IElectionStore
 {

@@ -18,20 +18,20 @@ internal sealed class RedisScript
 
     public static RedisScript Renew { get; } = new("Seat", "Renew");
 
-    public static RedisScript Release { get; } = new("Seat", "Release");
+    public static RedisScript Release { get; } = new("Seat", "HandOver", "Release");
 
     /// <summary>Where a leader ends with its connection.</summary>
     public static RedisScript RenewConnected { get; } = new("Seat", "TidyLine", "Renew");
 
-    public static RedisScript Disconnected { get; } = new("Seat", "Disconnected");
+    public static RedisScript Disconnected { get; } = new("Seat", "HandOver", "Disconnected");
 
-    public static RedisScript Withdraw { get; } = new("Seat", "Withdraw");
+    public static RedisScript Withdraw { get; } = new("Seat", "HandOver", "Withdraw");
 
     public static RedisScript Look { get; } = new("Seat", "Look");
 
     public static RedisScript Heartbeat { get; } = new("Seat", "Heartbeat");
 
-    public static RedisScript Leave { get; } = new("Seat", "Leave");
+    public static RedisScript Leave { get; } = new("Seat", "HandOver", "Leave");
 
     public static RedisScript RemoveStale { get; } = new("Seat", "RemoveStale");
 
