@@ -79,6 +79,7 @@ public sealed class InProcessTests
         await using var store = new InProcessStore(_clock, lost.Add);
         await using var slow = store.ObserveAsync("jobs", default).GetAsyncEnumerator();
         Assert.True(await slow.MoveNextAsync());
+        Assert.Null(slow.Current.Leader);
         var leader = await store.AcquireAsync(Stand("node-1"), default);
         for (var beat = 0; beat < 20; beat++)
             Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(leader.Term, TimeSpan.FromSeconds(10 + beat), default));

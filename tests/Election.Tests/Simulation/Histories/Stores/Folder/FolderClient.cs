@@ -49,7 +49,16 @@ internal sealed class FolderClient : StoreClient, ISeatFolder
         // Seen by others as soon as it is there: the system unlocks it with the process.
         if (locked)
             _locked.Add(file);
-        return await DoAsync(locked ? "enter the line" : "create the term", () => _server.Create(file)) ? file : null;
+        try
+        {
+            return await DoAsync(locked ? "enter the line" : "create the term", () => _server.Create(file)) ? file : null;
+        }
+        catch (StoreUnavailableException)
+        {
+            // An opening that failed may leave a file, but no lock on it.
+            _locked.Remove(file);
+            throw;
+        }
     }
 
     public ValueTask<bool> IsLockedAsync(string name) => DoAsync("look for a lock", () => _server.Find(name) is { } file && file.Owner._locked.Contains(file));
