@@ -15,7 +15,7 @@ public sealed class KubernetesOptions
         configuration.FirstMessageHandlerSetup = static handler =>
         {
             var sockets = (SocketsHttpHandler)handler;
-            sockets.ConnectTimeout = LeaseApi.LongestWait;
+            sockets.ConnectTimeout = RequestBound.Longest;
             // The election has spans of its own; each renewal would be a trace, and a watch one of minutes.
             sockets.ActivityHeadersPropagator = null;
         };

@@ -16,15 +16,15 @@ internal sealed class LeaseSeat(LeaseApi api, string election, SeatCache cache, 
     public ISeatWatch Watch(ObservedSeat seat) => new KubernetesSeatWatch(cache, api.Clock, seat);
 
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) =>
-        await RewriteAsync(term, LeaseApi.BoundOf(lease), r => ValueTask.FromResult(r with { Milliseconds = lease.TotalMilliseconds }), cancellationToken)
+        await RewriteAsync(term, RequestBound.Of(lease), r => ValueTask.FromResult(r with { Milliseconds = lease.TotalMilliseconds }), cancellationToken)
             ? RenewAnswer.Renewed
             : RenewAnswer.Lost;
 
     /// <summary>The hand-over: the Lease says that it was given back, and names the best waiter.</summary>
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => await RewriteAsync(
         term,
-        LeaseApi.LongestWait,
-        async r => r with { Released = true, Successor = await line.NextAsync(term.Candidate, LeaseApi.BoundOf(r.Lease), cancellationToken) },
+        RequestBound.Longest,
+        async r => r with { Released = true, Successor = await line.NextAsync(term.Candidate, RequestBound.Of(r.Lease), cancellationToken) },
         cancellationToken);
 
     /// <summary>Who leaves in its turn names the next, who would else wait until that turn is over: replicas are often stopped one after another.</summary>

@@ -75,12 +75,12 @@ internal sealed class LedgerLease(LeaseApi api, string election)
     {
         var annotations = new Dictionary<string, string> { [Annotation] = Compress(ledger) };
         return before is null
-            ? api.CreateAsync(_name, annotations, new V1LeaseSpec(), LeaseApi.LongestWait, cancellationToken, repeatable)
-            : api.PatchAsync(_name, Patches.Of(annotations!, before.Metadata.ResourceVersion), LeaseApi.LongestWait, cancellationToken, repeatable);
+            ? api.CreateAsync(_name, annotations, new V1LeaseSpec(), RequestBound.Longest, cancellationToken, repeatable)
+            : api.PatchAsync(_name, Patches.Of(annotations!, before.Metadata.ResourceVersion), RequestBound.Longest, cancellationToken, repeatable);
     }
 
     private async ValueTask<V1Lease?> LookAsync(CancellationToken cancellationToken) =>
-        (await api.LookAsync(_name, LeaseApi.LongestWait, cancellationToken)).Lease;
+        (await api.LookAsync(_name, RequestBound.Longest, cancellationToken)).Lease;
 
     private static string Compress(LedgerText ledger)
     {

@@ -10,14 +10,8 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider clock)
 {
-    /// <summary>Bound of a request that no lease bounds.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
-
     private readonly ServerLook _look = ServerLook.Of(connection, clock);
     private bool? _isCluster;
-
-    /// <summary>A third of the lease leaves time for another attempt before the lease ends.</summary>
-    public static TimeSpan BoundOf(TimeSpan lease) => lease / 3 < LongestWait ? lease / 3 : LongestWait;
 
     public TimeProvider Clock => clock;
 
@@ -65,7 +59,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
             cancellationToken);
 
     public ValueTask<T> AskAsync<T>(Func<IDatabase, Task<T>> request, CancellationToken cancellationToken) =>
-        AskAsync(request, LongestWait, null, cancellationToken);
+        AskAsync(request, RequestBound.Longest, null, cancellationToken);
 
     public ValueTask<T> AskAsync<T>(Func<IDatabase, Task<T>> request, TimeSpan bound, CancellationToken cancellationToken) =>
         AskAsync(request, bound, null, cancellationToken);

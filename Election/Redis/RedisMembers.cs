@@ -28,7 +28,7 @@ internal sealed class RedisMembers(RedisCalls calls)
         try
         {
             var answer = (RedisResult[])(await calls.SeatAsync(
-                RedisScript.Heartbeat, self.Election, self.Id.ToString(), values, RedisCalls.LongestWait, cancellationToken))!;
+                RedisScript.Heartbeat, self.Election, self.Id.ToString(), values, RequestBound.Longest, cancellationToken))!;
             var rows = ((string[])answer[2]!).Chunk(2).Select(pair => Parse(self.Election, pair[0], pair[1], self.Id)).ToArray();
             return (int)answer[1] == 1
                 ? roster.Hear(rows, (int)answer[0])
@@ -54,14 +54,14 @@ internal sealed class RedisMembers(RedisCalls calls)
     {
         if (_rosters.TryGetValue(election, out var roster))
             roster.Left(id);
-        await calls.SeatAsync(RedisScript.Leave, election, id.ToString(), [], RedisCalls.LongestWait, cancellationToken);
+        await calls.SeatAsync(RedisScript.Leave, election, id.ToString(), [], RequestBound.Longest, cancellationToken);
     }
 
     public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         RedisValue[] values = [nodeTimeout.TotalMilliseconds];
         var removed = (int)await calls.SeatAsync(
-            RedisScript.RemoveStale, election, string.Empty, values, RedisCalls.LongestWait, cancellationToken);
+            RedisScript.RemoveStale, election, string.Empty, values, RequestBound.Longest, cancellationToken);
         if (removed > 0 && _rosters.TryGetValue(election, out var roster))
             roster.IsOld();
         return removed;

@@ -116,7 +116,7 @@ public sealed class RedisStore : IElectionStore
             return RenewAnswer.Lost;
         }
 
-        var bound = RedisCalls.BoundOf(leaseDuration);
+        var bound = RequestBound.Of(leaseDuration);
         var history = _confirmation is null ? null : await _confirmation.HistoryAsync(bound, cancellationToken);
         RedisValue[] values = [term.Token, SeatState.Milliseconds(leaseDuration)];
         // A script for each term, so that each is anchored at its own sending; the client writes those that are due together in one go.
@@ -138,7 +138,7 @@ public sealed class RedisStore : IElectionStore
     {
         _held.Remove(term);
         await _calls.SeatAsync(
-            RedisScript.Release, term.Election, term.Candidate.ToString(), [term.Token], RedisCalls.LongestWait, cancellationToken);
+            RedisScript.Release, term.Election, term.Candidate.ToString(), [term.Token], RequestBound.Longest, cancellationToken);
     }
 
     /// <inheritdoc/>

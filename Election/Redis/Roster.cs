@@ -104,5 +104,5 @@ internal sealed class Roster
     /// of a server whose clock was set back.
     /// </summary>
     private static bool IsOvertaken(Member row, Member before) =>
-        before.LastHeartbeat > row.LastHeartbeat && before.LastHeartbeat - row.LastHeartbeat < RedisCalls.LongestWait;
+        before.LastHeartbeat > row.LastHeartbeat && before.LastHeartbeat - row.LastHeartbeat < RequestBound.Longest;
 }

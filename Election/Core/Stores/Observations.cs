@@ -22,10 +22,6 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
     {
     }
 
-    /// <summary>A fan-out of sightings whose losses are counted as those of <paramref name="election"/>.</summary>
-    public static FanOut<Sighting> NewFanOut(string election, string store) =>
-        new(Kept, () => ElectionTelemetry.SightingDropped(election, store));
-
     /// <summary>Those of the seats that are observed now.</summary>
     public IReadOnlyList<ISeatWatch> Watches
     {

@@ -14,9 +14,6 @@ internal sealed record Answer<T>(T Content, long SentAt, EtcdLine Line);
 /// <summary>Requests, each bounded in time; the next member is asked where one fails.</summary>
 internal sealed class EtcdCalls : IDisposable
 {
-    /// <summary>Bound of a request that no lease bounds.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
-
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
 
     private readonly EtcdOptions _options;
@@ -46,18 +43,15 @@ internal sealed class EtcdCalls : IDisposable
 
     public ServerTime Time { get; }
 
-    /// <summary>A third of the lease leaves time for another attempt before the lease ends.</summary>
-    public static TimeSpan BoundOf(TimeSpan lease) => lease / 3 < LongestWait ? lease / 3 : LongestWait;
-
     /// <summary>Does one atomic step.</summary>
     /// <param name="step">What is done.</param>
     /// <param name="cancellationToken">Ends the wait, not what the server may be doing.</param>
-    /// <param name="bound">How long to wait, over all members; default <see cref="LongestWait"/>.</param>
+    /// <param name="bound">How long to wait, over all members; default <see cref="RequestBound.Longest"/>.</param>
     /// <param name="repeatable">Whether it may be done twice, because the answer to the first request was lost.</param>
     public async ValueTask<Answer<TxnResponse>> DoAsync(Txn step, CancellationToken cancellationToken, TimeSpan? bound = null, bool repeatable = true)
     {
         var request = _prefix.Before(step.Request);
-        var answer = await AskAsync((line, head) => line.Keys.TxnAsync(request, head).ResponseAsync, bound ?? LongestWait, cancellationToken, repeatable);
+        var answer = await AskAsync((line, head) => line.Keys.TxnAsync(request, head).ResponseAsync, bound ?? RequestBound.Longest, cancellationToken, repeatable);
         _prefix.Cut(answer.Content);
         return answer;
     }
@@ -123,7 +117,7 @@ internal sealed class EtcdCalls : IDisposable
     public async Task WatchAsync(WatchCreateRequest what, Action<WatchResponse> heard, CancellationToken cancellationToken)
     {
         var line = Volatile.Read(ref _line);
-        using var limit = new CancellationTokenSource(LongestWait, _clock);
+        using var limit = new CancellationTokenSource(RequestBound.Longest, _clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
@@ -134,7 +128,7 @@ internal sealed class EtcdCalls : IDisposable
             cancellationToken.ThrowIfCancellationRequested();
             if (EtcdTrouble.IsOfMember(exception))
                 Leave(line, EtcdTrouble.IsRefusal(exception));
-            throw EtcdTrouble.Of(_options, limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception, LongestWait);
+            throw EtcdTrouble.Of(_options, limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception, RequestBound.Longest);
         }
 
         async Task<bool> WatchAsync(EtcdLine over, CallOptions head)

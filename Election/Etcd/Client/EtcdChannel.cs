@@ -55,7 +55,7 @@ internal sealed class EtcdChannel : EtcdLine
             AllowAutoRedirect = false,
             // The election has spans of its own; each keep-alive of a waiter would be a trace.
             ActivityHeadersPropagator = null,
-            ConnectTimeout = EtcdCalls.LongestWait,
+            ConnectTimeout = RequestBound.Longest,
             SslOptions = tls,
         };
         return new HttpClient(handler) { BaseAddress = member, Timeout = Timeout.InfiniteTimeSpan };

@@ -6,16 +6,13 @@ namespace AspireElection.Stores.Etcd;
 /// <summary>Leases of the server, which count whole seconds.</summary>
 internal static class EtcdLease
 {
-    /// <summary>Bound of what only makes way sooner than the end of a lease.</summary>
-    public static readonly TimeSpan GivesUp = TimeSpan.FromSeconds(1);
-
     public static long SecondsOf(TimeSpan lease) => (long)Math.Ceiling(lease.TotalSeconds);
 
     /// <summary>A new lease of the duration, rounded up to seconds; none where the server would give a longer one.</summary>
     public static async ValueTask<(long Id, long SentAt)> GrantAsync(this EtcdCalls calls, TimeSpan duration, CancellationToken cancellationToken)
     {
         var wanted = new LeaseGrantRequest { TTL = SecondsOf(duration) };
-        var answer = await calls.AskAsync((line, head) => line.Leases.LeaseGrantAsync(wanted, head).ResponseAsync, EtcdCalls.BoundOf(duration), cancellationToken);
+        var answer = await calls.AskAsync((line, head) => line.Leases.LeaseGrantAsync(wanted, head).ResponseAsync, RequestBound.Of(duration), cancellationToken);
         var granted = answer.Content;
         if (granted.TTL <= wanted.TTL)
             return (granted.ID, answer.SentAt);
@@ -74,7 +71,7 @@ internal static class EtcdLease
         try
         {
             var revoked = new LeaseRevokeRequest { ID = lease };
-            await calls.AskAsync((line, head) => line.Leases.LeaseRevokeAsync(revoked, head).ResponseAsync, GivesUp, CancellationToken.None);
+            await calls.AskAsync((line, head) => line.Leases.LeaseRevokeAsync(revoked, head).ResponseAsync, RequestBound.Leaving, CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {

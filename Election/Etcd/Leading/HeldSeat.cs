@@ -50,7 +50,7 @@ internal sealed class HeldSeat : IDisposable
     /// </summary>
     public async ValueTask<RenewAnswer> RenewAsync(TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
-        var (look, keptAt) = await _calls.DoAndKeepAsync(Txn.Of(Txn.Get(_record.Key)), _record.Lease, EtcdCalls.BoundOf(leaseDuration), cancellationToken);
+        var (look, keptAt) = await _calls.DoAndKeepAsync(Txn.Of(Txn.Get(_record.Key)), _record.Lease, RequestBound.Of(leaseDuration), cancellationToken);
         return keptAt is not null && look.KeyOf(0).Created == _record.Created ? RenewAnswer.Renewed : RenewAnswer.Lost;
     }
 

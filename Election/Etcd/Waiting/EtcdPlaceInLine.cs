@@ -8,7 +8,7 @@ namespace AspireElection.Stores.Etcd;
 /// </summary>
 internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatCache cache, Candidacy candidacy) : IPlaceInLine
 {
-    private readonly TimeSpan _bound = EtcdCalls.BoundOf(candidacy.LeaseDuration);
+    private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
     private readonly FirstInLine _first = new(calls, clock, candidacy);
     private long _lease;
     private string _key = string.Empty;
@@ -74,9 +74,9 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
         try
         {
             // It may have been named in this very moment, or have taken a term without hearing of it.
-            var look = SeatLook.Of(await calls.DoAsync(Txn.Of(SeatLook.Operations(candidacy.Election, first: 1)), CancellationToken.None, EtcdLease.GivesUp));
+            var look = SeatLook.Of(await calls.DoAsync(Txn.Of(SeatLook.Operations(candidacy.Election, first: 1)), CancellationToken.None, RequestBound.Leaving));
             if (IsOwn(look))
-                await calls.DoAsync(look.Term!.ToWhoeverAsks(candidacy.Election), CancellationToken.None, EtcdLease.GivesUp);
+                await calls.DoAsync(look.Term!.ToWhoeverAsks(candidacy.Election), CancellationToken.None, RequestBound.Leaving);
             await calls.RevokeAsync(_lease);
         }
         catch (StoreUnavailableException)

@@ -14,9 +14,6 @@ namespace AspireElection.Stores.Kubernetes;
 /// </remarks>
 internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider clock)
 {
-    /// <summary>Bound of a request that no lease bounds.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
-
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The server ends a watch by itself after some minutes, at a time of its own; so many are asked for to be sure of it.</summary>
@@ -25,9 +22,6 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
     public ServerTime Time { get; } = new(clock);
 
     public TimeProvider Clock => clock;
-
-    /// <summary>A third of the lease leaves time for another attempt before the lease ends.</summary>
-    public static TimeSpan BoundOf(TimeSpan lease) => lease / 3 < LongestWait ? lease / 3 : LongestWait;
 
     /// <summary>The Lease, null where there is none; and the version from which to watch it.</summary>
     public async ValueTask<(V1Lease? Lease, string Version)> LookAsync(string name, TimeSpan bound, CancellationToken cancellationToken)

@@ -16,7 +16,7 @@ internal sealed class Rights(IKubernetes client, string space, TimeProvider cloc
     {
         if (_areKnown)
             return;
-        using var limit = new CancellationTokenSource(LeaseApi.LongestWait, clock);
+        using var limit = new CancellationTokenSource(RequestBound.Longest, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
@@ -41,7 +41,7 @@ internal sealed class Rights(IKubernetes client, string space, TimeProvider cloc
         catch (Exception exception) when (KubernetesTrouble.Explains(exception) || exception is OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw KubernetesTrouble.Of(client.BaseUri, space, exception is OperationCanceledException ? new TimeoutException(null, exception) : exception, LeaseApi.LongestWait);
+            throw KubernetesTrouble.Of(client.BaseUri, space, exception is OperationCanceledException ? new TimeoutException(null, exception) : exception, RequestBound.Longest);
         }
     }
 

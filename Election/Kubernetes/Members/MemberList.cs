@@ -29,12 +29,12 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
         if (!_joined.TryGetValue(self.Id, out var joined))
         {
             // Another client of this incarnation may have joined before.
-            var before = await lease.LookAsync(LeaseApi.LongestWait, cancellationToken);
+            var before = await lease.LookAsync(RequestBound.Longest, cancellationToken);
             joined = before.TryGetValue(key, out var text) && MembersLease.Parse(text, LeaseJson.Default.Member) is { } known ? known.Joined : api.Time.Now;
         }
 
         var member = self with { Joined = joined, LastHeartbeat = api.Time.Now };
-        var all = await lease.WriteAsync([new(key, JsonSerializer.Serialize(member, LeaseJson.Default.Member))], LeaseApi.LongestWait, cancellationToken);
+        var all = await lease.WriteAsync([new(key, JsonSerializer.Serialize(member, LeaseJson.Default.Member))], RequestBound.Longest, cancellationToken);
         _joined[self.Id] = joined;
         LeadsNoMore(self.Id);
         if (seat.Newest?.IsHeldBy(self.Id) == true)
@@ -48,13 +48,13 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
     }
 
     public async ValueTask<IReadOnlyList<Member>> ListAsync(CancellationToken cancellationToken) =>
-        Members(await lease.LookAsync(LeaseApi.LongestWait, cancellationToken));
+        Members(await lease.LookAsync(RequestBound.Longest, cancellationToken));
 
     public async ValueTask LeaveAsync(CandidateId id, CancellationToken cancellationToken)
     {
         _joined.TryRemove(id, out _);
         LeadsNoMore(id);
-        await lease.WriteAsync([new(KeyOf(id), null), new(PlaceOf(KeyOf(id)), null)], LeaseApi.LongestWait, cancellationToken);
+        await lease.WriteAsync([new(KeyOf(id), null), new(PlaceOf(KeyOf(id)), null)], RequestBound.Longest, cancellationToken);
     }
 
     /// <summary>With its place in line: a waiter that lives writes it again.</summary>

@@ -82,13 +82,13 @@ internal sealed class MembersLease(LeaseApi api, string name)
     {
         for (var round = 1; round <= MostRounds; round++)
         {
-            var lease = (await api.LookAsync(name, LeaseApi.LongestWait, cancellationToken)).Lease;
+            var lease = (await api.LookAsync(name, RequestBound.Longest, cancellationToken)).Lease;
             Hear(lease);
             var gone = choose();
             if (gone.Length == 0)
                 return [];
             var patch = Patches.Of(gone.Select(k => KeyValuePair.Create(k, (string?)null)), lease!.Metadata.ResourceVersion);
-            if (await api.PatchAsync(name, patch, LeaseApi.LongestWait, cancellationToken) is not null)
+            if (await api.PatchAsync(name, patch, RequestBound.Longest, cancellationToken) is not null)
                 return gone;
         }
 

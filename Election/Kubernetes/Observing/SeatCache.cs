@@ -127,12 +127,12 @@ internal sealed class SeatCache(LeaseApi api, string name)
             for (var pause = s_firstPause; ;)
             {
                 SetCurrent(watching, false);
-                var (_, version) = await AskAsync(LeaseApi.LongestWait, watching.Token);
+                var (_, version) = await AskAsync(RequestBound.Longest, watching.Token);
                 SetCurrent(watching, true);
                 var begun = Clock.GetTimestamp();
                 await FollowAsync(version, watching.Token);
                 // One that ends again and again at once would keep the server busy. Nothing is heard meanwhile, so it is a small part of the lease.
-                var longest = LeaseApi.BoundOf(Newest!.Duration) / 2;
+                var longest = RequestBound.Of(Newest!.Duration) / 2;
                 pause = Clock.GetElapsedTime(begun) > longest ? s_firstPause : pause * 2 < longest ? pause * 2 : longest;
                 await Task.Delay(pause, Clock, watching.Token);
             }
@@ -148,7 +148,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         catch (Exception exception)
         {
             // Whatever else it was: a watch that ends without saying so is waited for by its listeners for ever.
-            trouble = api.Trouble(exception, LeaseApi.LongestWait);
+            trouble = api.Trouble(exception, RequestBound.Longest);
         }
 
         lock (_gate)
@@ -194,7 +194,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
         catch (k8s.Autorest.HttpOperationException refusal) when (refusal.Response.StatusCode is System.Net.HttpStatusCode.Forbidden or System.Net.HttpStatusCode.Unauthorized)
         {
-            throw api.Trouble(refusal, LeaseApi.LongestWait);
+            throw api.Trouble(refusal, RequestBound.Longest);
         }
         catch (Exception exception) when (KubernetesTrouble.Explains(exception) || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {

@@ -9,7 +9,7 @@ internal sealed class KubernetesPlaceInLine(LeaseSeat seat, SeatCache cache, Wai
     /// <summary>How many waiters are given a moment each before all that come after them try at once.</summary>
     private const int MostAhead = 10;
 
-    private readonly TimeSpan _bound = LeaseApi.BoundOf(candidacy.LeaseDuration);
+    private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
     private readonly Waiter _self = new(candidacy.Id, candidacy.Priority);
     private SeatView? _seen;
     private Task? _inLine;

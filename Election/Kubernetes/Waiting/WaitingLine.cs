@@ -23,7 +23,7 @@ internal sealed class WaitingLine(MembersLease lease)
         foreach (var (key, waiter) in _waiting)
         {
             if (!all.ContainsKey(PlaceOf(key)))
-                _ = EnterAsync(waiter, LeaseApi.LongestWait);
+                _ = EnterAsync(waiter, RequestBound.Longest);
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
     protected override async ValueTask<long> LookAsync(bool woken)
     {
         if (!_listens)
-            await AskAsync(cut => calls.SubscribeAsync(News, HearNews, RedisCalls.LongestWait, cut));
+            await AskAsync(cut => calls.SubscribeAsync(News, HearNews, RequestBound.Longest, cut));
         _listens = true;
         if (!woken)
             await AskAsync(ReadAsync);
@@ -77,7 +77,7 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
         var askedAt = calls.Clock.GetTimestamp();
         var before = _heard.Newest.State;
         var answer = await calls.SeatAsync(
-            RedisScript.Look, Seat.Election, string.Empty, [], RedisCalls.LongestWait, cancellationToken);
+            RedisScript.Look, Seat.Election, string.Empty, [], RequestBound.Longest, cancellationToken);
         var state = SeatState.Parse((string[])answer!, before);
         var unchanged = state.Kind == SeatKind.Free && before?.Kind == SeatKind.Free && state.Token == before.Token;
         if (_heard.Hear(state, askedAt) && !unchanged)

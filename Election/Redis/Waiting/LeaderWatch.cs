@@ -17,7 +17,7 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
     private static readonly TimeSpan s_second = TimeSpan.FromMilliseconds(50);
 
     private readonly string _me = candidacy.Id.ToString();
-    private readonly TimeSpan _bound = RedisCalls.BoundOf(candidacy.LeaseDuration);
+    private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
     private long _term;
     private string _run = "";
     private bool _closed;

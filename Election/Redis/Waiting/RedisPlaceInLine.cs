@@ -12,11 +12,9 @@ namespace AspireElection.Stores.Redis;
 internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, ReplicaConfirmation? confirmation, Candidacy candidacy)
     : IPlaceInLine, IConnectionListener
 {
-    private static readonly TimeSpan s_giveUp = TimeSpan.FromSeconds(1);
-
     private readonly NextTry _next = new(clock, candidacy);
     private readonly string _me = candidacy.Id.ToString();
-    private readonly TimeSpan _bound = RedisCalls.BoundOf(candidacy.LeaseDuration);
+    private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
     private volatile bool _reconnected;
     private LeaderWatch? _leaderWatch;
 
@@ -151,7 +149,7 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         try
         {
             await calls.SeatAsync(
-                script, candidacy.Election, _me, values, _bound < s_giveUp ? _bound : s_giveUp, CancellationToken.None);
+                script, candidacy.Election, _me, values, _bound < RequestBound.Leaving ? _bound : RequestBound.Leaving, CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {

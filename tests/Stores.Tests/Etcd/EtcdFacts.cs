@@ -33,5 +33,5 @@ internal static class EtcdFacts
 
     /// <summary>What the store itself does not ask.</summary>
     internal static async Task<T> AskAsync<T>(EtcdCalls calls, Func<EtcdLine, CallOptions, AsyncUnaryCall<T>> request) =>
-        (await calls.AskAsync((line, head) => request(line, head).ResponseAsync, EtcdCalls.LongestWait, default)).Content;
+        (await calls.AskAsync((line, head) => request(line, head).ResponseAsync, RequestBound.Longest, default)).Content;
 }
