@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
@@ -6,6 +7,7 @@ namespace AspireElection.Stores.Etcd;
 /// How a follower waits on etcd: a key with a lease in the line, a watch on the key before it, and nothing else.
 /// Whoever is first in the line makes way for better ones behind it, and then takes the term.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "LeaveAsync ends its watch, and is always called.")]
 internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatCache cache, Candidacy candidacy) : IPlaceInLine
 {
     private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
