@@ -25,7 +25,8 @@ internal static class FirstRelease
             return worker;
         var source = Path.Combine(cache, "source");
         Directory.CreateDirectory(source);
-        Run("git", $"archive --output=\"{source}.tar\" {Commit}", AppContext.BaseDirectory);
+        // From the root of the repository: git archives the folder in which it is run.
+        Run("git", $"archive --output=\"{source}.tar\" {Commit}", Path.Combine(AppContext.BaseDirectory, "../../../.."));
         Run("tar", $"-xf \"{source}.tar\" -C \"{source}\"", cache);
         // Under another name until it is whole: a build that is broken off leaves nothing that is taken for one.
         Run("dotnet", $"build Workers --configuration Release --output \"{cache}/unfinished\" -p:RunAnalyzers=false -nodeReuse:false", source);
