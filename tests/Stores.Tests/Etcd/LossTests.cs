@@ -9,6 +9,25 @@ namespace AspireElection.Stores.Tests.Etcd;
 public sealed class LossTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
+    public async Task Over_a_restart_into_nothing_tokens_grow_and_who_was_told_an_end_keeps_to_it()
+    {
+        var lease = TimeSpan.FromSeconds(5);
+        await using var own = new EtcdServer();
+        await own.StartAsync();
+        var one = Store(own.ConnectionString);
+        var before = await Acquire(one, Stand("node-1", lease));
+        var two = Store(own.ConnectionString);
+        var next = Stand("node-2", lease);
+        next.Saw(await SightedAsync(two, s => s.Leader is not null));
+
+        await own.RestartAsync(keepData: false);
+        var after = await Acquire(two, next);
+        Assert.True(Between(before.AnchoredAt, after.AnchoredAt) >= lease - TimeSpan.FromMilliseconds(2), "the seat was taken before the end that was told");
+        Assert.True(after.Term.Token > before.Term.Token);
+        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before.Term, lease, Ending));
+    }
+
+    [Fact]
     public async Task A_term_outlives_a_server_that_is_killed_and_started_again()
     {
         await using var own = new EtcdServer();

@@ -27,7 +27,7 @@ internal static class EtcdMistakes
             Leases("A_lease_below_what_the_server_grants_is_refused_and_names_its_least")),
         new(new("an empty seat is a free one", "a wiped server hands out a seat that somebody trusts in",
                 new Edit(Store + "Waiting/FirstInLine.cs", "is { } until)", "is { } until && until < 0)")),
-            Conforms("A_seat_known_to_be_held_is_not_taken_before_its_end_from_a_store_that_lost_its_data")),
+            Loses("Over_a_restart_into_nothing_tokens_grow_and_who_was_told_an_end_keeps_to_it")),
         new(new("whoever is better goes ahead", "a foreign candidate, which knows no priority, waits for ever",
                 new Edit(Store + "Waiting/FirstInLine.cs", ".TakeWhile(p => p.Candidate is not null)", "")),
             Lines("A_better_one_behind_a_foreign_candidate_is_not_made_way_for")),
