@@ -53,7 +53,7 @@ public sealed class KubernetesStore : IElectionStore
         (_client, _ownsClient) = (client, ownsClient);
         _api = new LeaseApi(client, space, clock);
         _rights = new Rights(client, space, clock);
-        _observations = new Observations(Kind, (election, cancellation) => Of(election).Seat.ObserveAsync(cancellation));
+        _observations = new Observations(Kind, seat => Of(seat.Election).Seat.Watch(seat));
     }
 
     /// <inheritdoc/>
@@ -110,9 +110,7 @@ public sealed class KubernetesStore : IElectionStore
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
-        (await Of(election).Ledger.ReadAsync(cancellationToken)).Values
-            .Where(v => v.Key.StartsWith(prefix, StringComparison.Ordinal))
-            .ToDictionary(StringComparer.Ordinal);
+        (await Of(election).Ledger.ReadAsync(cancellationToken)).Read(prefix);
 
     /// <inheritdoc/>
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
@@ -131,7 +129,7 @@ public sealed class KubernetesStore : IElectionStore
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        (await Of(election).Ledger.ReadAsync(cancellationToken)).Logs.TryGetValue(log, out var entries) ? entries : [];
+        (await Of(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
 
     /// <summary>Closes the lines to the server; seats that are still held end with their leases.</summary>
     public ValueTask DisposeAsync()
@@ -147,7 +145,7 @@ public sealed class KubernetesStore : IElectionStore
         ObjectDisposedException.ThrowIf(_disposed, this);
         return _elections.GetOrAdd(election, static (name, api) =>
         {
-            var seat = new SeatWatch(api, LeaseNames.Seat(name));
+            var seat = new SeatCache(api, LeaseNames.Seat(name));
             var members = new MembersLease(api, LeaseNames.Members(name));
             var line = new WaitingLine(members);
             return new Leases(new LeaseSeat(api, name, seat, members, line), new MemberList(api, seat, members, line), new LedgerLease(api, name));

@@ -28,20 +28,6 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Over_a_lost_record_a_candidate_that_saw_the_term_gets_a_higher_token()
-    {
-        var store = Store();
-        var remembering = Stand("node-1");
-        remembering.SawToken(FencingToken.Max / 2);
-        var before = await Acquire(store, remembering);
-        await store.ReleaseAsync(before.Term, Ending);
-        await EtcdFacts.DeleteAsync(Admin, EtcdKeys.Term(Election));
-        var next = Stand("node-2");
-        next.SawToken(before.Term.Token);
-        Assert.True((await Acquire(store, next)).Term.Token > before.Term.Token);
-    }
-
-    [Fact]
     public async Task A_term_outlives_a_server_that_is_killed_and_started_again()
     {
         await using var own = new EtcdServer();

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
@@ -50,7 +49,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
             var folder = new StoreFolder(directory, TimeProvider.System);
             return folder.Use(() =>
             {
-                StoreFolder.Create(folder.Seats);
+                Directory.CreateDirectory(folder.Seats);
                 using var trial = new FileStream(
                     Path.Combine(folder.Root, StoreFolder.UniqueName()), FileMode.CreateNew, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose);
                 return (string?)null;
@@ -103,15 +102,8 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken)
     {
         lock (_gate)
-            _observations ??= new Observations(Kind, WatchAsync);
+            _observations ??= new Observations(Kind, seat => Of(seat.Election).Seat.Watch(seat));
         return _observations.ObserveAsync(election, cancellationToken);
-    }
-
-    private async IAsyncEnumerable<Sighting> WatchAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposing.Token);
-        await foreach (var sighting in Of(election).Seat.ObserveAsync(ending.Token))
-            yield return sighting;
     }
 
     /// <inheritdoc/>
@@ -126,8 +118,11 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         Use(election, files => files.Members.List(), cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        await Use(election, files => Done(() => files.Members.Leave(id)), cancellationToken);
+    public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        await _folder.Do(() => Of(election).Members.Leave(id));
+    }
 
     /// <inheritdoc/>
     public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
@@ -136,10 +131,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken) =>
-        Use<IReadOnlyDictionary<string, string>>(
-            election,
-            files => files.Ledger.Read().Values.Where(v => v.Key.StartsWith(prefix, StringComparison.Ordinal)).ToDictionary(),
-            cancellationToken);
+        Use(election, files => files.Ledger.Read().Read(prefix), cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
@@ -161,13 +153,13 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<string>> ReadLogAsync(
         string election, string log, CancellationToken cancellationToken) =>
-        Use<IReadOnlyList<string>>(
-            election, files => files.Ledger.Read().Logs.TryGetValue(log, out var entries) ? entries : [], cancellationToken);
+        Use(election, files => files.Ledger.Read().ReadLog(log), cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _disposing.CancelAsync();
+        _observations?.Close(new ObjectDisposedException(nameof(FileStore)));
         FolderWatch? watch;
         lock (_gate)
             (watch, _watch) = (_watch, null);
@@ -179,12 +171,6 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         cancellationToken.ThrowIfCancellationRequested();
         var files = Of(election);
         return ValueTask.FromResult(_folder.Use(() => use(files)));
-    }
-
-    private static bool Done(Action act)
-    {
-        act();
-        return true;
     }
 
     private Files Of(string election)

@@ -22,6 +22,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     }
 
     private readonly ConcurrentDictionary<string, Election> _elections = new(StringComparer.Ordinal);
+    private Observations? _observations;
     private volatile bool _disposed;
 
     /// <inheritdoc/>
@@ -53,7 +54,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
 
     /// <inheritdoc/>
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
-        Of(election).Seat.ObserveAsync(cancellationToken);
+        LazyInitializer.EnsureInitialized(ref _observations, () => new Observations(dropped, seat => Of(seat.Election).Seat.Watch(seat)))
+            .ObserveAsync(election, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
@@ -90,7 +92,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         string election, string prefix, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(election).Ledger.Read(prefix));
+        return ValueTask.FromResult(Of(election).Ledger.Read(d => d.Read(prefix)));
     }
 
     /// <inheritdoc/>
@@ -98,7 +100,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     {
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        Of(term.Election).Ledger.Write(term, key, value);
+        Of(term.Election).Ledger.Write(term, d => d.Values[key] = value);
         return ValueTask.CompletedTask;
     }
 
@@ -107,7 +109,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     {
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        Of(term.Election).Ledger.Append(term, log, entry, keep);
+        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
+        Of(term.Election).Ledger.Write(term, d => d.Append(log, entry, keep));
         return ValueTask.CompletedTask;
     }
 
@@ -116,13 +119,14 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         string election, string log, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(election).Ledger.ReadLog(log));
+        return ValueTask.FromResult(Of(election).Ledger.Read(d => d.ReadLog(log)));
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         _disposed = true;
+        _observations?.Close(new ObjectDisposedException(nameof(InProcessStore)));
         foreach (var election in _elections.Values)
             election.Seat.Dispose();
         return ValueTask.CompletedTask;
@@ -141,13 +145,12 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     private Election Of(string name)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        return _elections.GetOrAdd(
-            name, static (n, made) => new Election(n, made.Clock, () => made.Dropped?.Invoke(n)), (Clock: clock, Dropped: dropped));
+        return _elections.GetOrAdd(name, static (_, clock) => new Election(clock), clock);
     }
 
-    private sealed class Election(string name, TimeProvider clock, Action dropped)
+    private sealed class Election(TimeProvider clock)
     {
-        public Seat Seat { get; } = new(name, clock, dropped);
+        public Seat Seat { get; } = new(clock);
 
         public MemberList Members { get; private set; } = new(clock);
 

@@ -1,0 +1,199 @@
+using System.Globalization;
+using AspireElection.Timing;
+using Etcdserverpb;
+using Grpc.Core;
+
+namespace AspireElection.Stores.Etcd;
+
+/// <summary>What was answered.</summary>
+/// <param name="Content">By the server.</param>
+/// <param name="SentAt">When the request was sent, as a timestamp.</param>
+/// <param name="Line">Over which line.</param>
+internal sealed record Answer<T>(T Content, long SentAt, EtcdLine Line);
+
+/// <summary>Requests, each bounded in time; the next member is asked where one fails.</summary>
+internal sealed class EtcdCalls : IDisposable
+{
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
+
+    private readonly EtcdOptions _options;
+    private readonly TimeProvider _clock;
+    private readonly EtcdSession _session;
+    private readonly KeyPrefix _prefix;
+    private readonly Func<int, EtcdLine> _connect;
+    private readonly Outage _outage;
+    private EtcdLine _line;
+    private volatile bool _isDisposed;
+
+    /// <param name="options">Where the server is.</param>
+    /// <param name="clock">Of the node.</param>
+    /// <param name="connect">Opens a line to a member; default: over HTTP.</param>
+    public EtcdCalls(EtcdOptions options, TimeProvider clock, Func<int, EtcdLine>? connect = null)
+    {
+        _options = options;
+        _clock = clock;
+        _session = new EtcdSession(options);
+        _prefix = new KeyPrefix(options.KeyPrefix);
+        var tls = EtcdTls.Of(options);
+        _connect = connect ?? (member => new EtcdChannel(options, member, tls));
+        _line = _connect(0);
+        Time = new ServerTime(clock);
+        _outage = new Outage(clock, AnswersAsync);
+    }
+
+    public ServerTime Time { get; }
+
+    /// <summary>Does one atomic step.</summary>
+    /// <param name="step">What is done.</param>
+    /// <param name="cancellationToken">Ends the wait, not what the server may be doing.</param>
+    /// <param name="bound">How long to wait, over all members; default <see cref="RequestBound.Longest"/>.</param>
+    /// <param name="repeatable">Whether it may be done twice, because the answer to the first request was lost.</param>
+    public async ValueTask<Answer<TxnResponse>> DoAsync(Txn step, CancellationToken cancellationToken, TimeSpan? bound = null, bool repeatable = true)
+    {
+        var request = _prefix.Before(step.Request);
+        var answer = await AskAsync((line, head) => line.Keys.TxnAsync(request, head).ResponseAsync, bound ?? RequestBound.Longest, cancellationToken, repeatable);
+        _prefix.Cut(answer.Content);
+        return answer;
+    }
+
+    /// <summary>Sends a request and reads its answer.</summary>
+    /// <param name="request">Sends it.</param>
+    /// <param name="bound">How long to wait, over all members.</param>
+    /// <param name="cancellationToken">Ends the wait, not what the server may be doing.</param>
+    /// <param name="repeatable">Whether a request that may have been done already can be sent again.</param>
+    /// <param name="only">The one line to ask, once; null asks whoever answers.</param>
+    public async ValueTask<Answer<T>> AskAsync<T>(
+        Func<EtcdLine, CallOptions, Task<T>> request, TimeSpan bound, CancellationToken cancellationToken, bool repeatable = true, EtcdLine? only = null)
+    {
+        var end = _clock.After(bound);
+        // Of several members one may hang: it must leave time for the next.
+        var share = _options.Endpoints.Count > 1 && only is null ? bound / 2 : bound;
+        for (var attempt = 1; ; attempt++)
+        {
+            var line = only ?? Volatile.Read(ref _line);
+            var begun = _clock.GetTimestamp();
+            var left = _clock.Until(end);
+            using var limit = new CancellationTokenSource(left < s_pause ? s_pause : left < share ? left : share, _clock);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+            Exception trouble;
+            bool wasLeft;
+            try
+            {
+                var timing = Time.IsDue ? line.TimeAsync(share / 2, _clock) : null;
+                var answer = new Answer<T>(await _session.AskAsync(line, request, either.Token), begun, line);
+                if (timing is not null)
+                    Time.Hear(await timing);
+                return answer;
+            }
+            catch (Exception exception) when (EtcdTrouble.Explains(exception))
+            {
+                // By somebody else's request, which found it broken: this one may go on over the next.
+                wasLeft = line != Volatile.Read(ref _line);
+                // A caller that gives up says nothing of a member, unless it had waited long: its patience may end before the limit.
+                var gaveUp = cancellationToken.IsCancellationRequested;
+                var hung = limit.IsCancellationRequested || (gaveUp && _clock.GetElapsedTime(begun) >= share / 2);
+                if (hung || (!gaveUp && EtcdTrouble.IsOfMember(exception)))
+                    Leave(line, EtcdTrouble.IsRefusal(exception));
+                cancellationToken.ThrowIfCancellationRequested();
+                trouble = limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception;
+            }
+
+            var everyone = attempt >= _options.Endpoints.Count;
+            var mayRepeat = repeatable && only is null && EtcdTrouble.IsOfMember(trouble) && (!everyone || wasLeft || EtcdTrouble.MayPass(trouble));
+            if (!mayRepeat || _isDisposed || _clock.Until(end) <= s_pause)
+                throw EtcdTrouble.Of(_options, trouble, bound);
+            if (everyone)
+                await PauseAsync(s_pause);
+        }
+    }
+
+    /// <inheritdoc cref="Outage.PauseAsync"/>
+    public ValueTask PauseAsync(TimeSpan atMost) => _outage.PauseAsync(atMost);
+
+    /// <summary>Watches until cancelled; returns when the server ends it.</summary>
+    /// <param name="what">Which keys.</param>
+    /// <param name="heard">Told each answer, of which the first says that the watch has begun.</param>
+    /// <param name="cancellationToken">Ends it.</param>
+    public async Task WatchAsync(WatchCreateRequest what, Action<WatchResponse> heard, CancellationToken cancellationToken)
+    {
+        var line = Volatile.Read(ref _line);
+        using var limit = new CancellationTokenSource(RequestBound.Longest, _clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+        try
+        {
+            await _session.AskAsync(line, WatchAsync, either.Token);
+        }
+        catch (Exception exception) when (EtcdTrouble.Explains(exception))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (EtcdTrouble.IsOfMember(exception))
+                Leave(line, EtcdTrouble.IsRefusal(exception));
+            throw EtcdTrouble.Of(_options, limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception, RequestBound.Longest);
+        }
+
+        async Task<bool> WatchAsync(EtcdLine over, CallOptions head)
+        {
+            using var watch = over.Watches.Watch(head);
+            await watch.RequestStream.WriteAsync(new WatchRequest { CreateRequest = _prefix.Before(what) }, either.Token);
+            while (await watch.ResponseStream.MoveNext(either.Token))
+            {
+                limit.CancelAfter(Timeout.InfiniteTimeSpan);
+                var told = watch.ResponseStream.Current;
+                if (told is { Canceled: true, CompactRevision: 0 })
+                    _session.Forget();
+                _prefix.Cut(told);
+                heard(told);
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>What was found, and what to do about it.</summary>
+    public StoreUnavailableException Trouble(string found) => new($"etcd {_options} {found}");
+
+    public StoreUnavailableException LeaseTooShort(long granted, TimeSpan wanted) => new(string.Create(
+        CultureInfo.InvariantCulture,
+        $"etcd {_options} grants no lease below {granted} s, and the lease duration is {wanted.TotalSeconds:0.###} s; raise that to at least {granted} s, or lower its --election-timeout"))
+    {
+        LeaseIsTooShort = true,
+    };
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        Volatile.Read(ref _line).Dispose();
+        _session.Dispose();
+    }
+
+    /// <summary>Whether a member answers, with whatever; true also where nobody will ask any more.</summary>
+    private async Task<bool> AnswersAsync()
+    {
+        try
+        {
+            await DoAsync(Txn.Of(Txn.Get(EtcdKeys.Terms)), CancellationToken.None, TimeSpan.FromSeconds(1), repeatable: false);
+            return true;
+        }
+        catch (StoreUnavailableException trouble)
+        {
+            return _isDisposed || !EtcdTrouble.IsOfMember(trouble.InnerException!);
+        }
+    }
+
+    /// <summary>The next request goes to the next member. What else is on the line goes there, too: it may be half-open, and its watches would never end.</summary>
+    private void Leave(EtcdLine line, bool isRefusal)
+    {
+        if (_isDisposed || line != Volatile.Read(ref _line) || (isRefusal && _options.Endpoints.Count == 1))
+            return;
+        var next = _connect((line.Member + 1) % _options.Endpoints.Count);
+        var left = Interlocked.CompareExchange(ref _line, next, line) == line ? line : next;
+        _ = CloseAsync(left);
+    }
+
+    private static async Task CloseAsync(EtcdLine left)
+    {
+        // Not on this thread, which may be a leader's that renews: what waited for a watch goes on with it.
+        await Task.Yield();
+        left.Dispose();
+    }
+}
