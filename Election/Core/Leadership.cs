@@ -14,7 +14,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     private readonly INode _node;
     private LateCancellation _resigning;
     private LateCancellation _lost;
-    private readonly TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Completion _told;
     private int _holders;
     private int _stopReason = -1;
     private int _lossReason = -1;
@@ -146,7 +146,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
             // Also when a logger or a listener of the user's threw: the work must hear that it is over.
             TellToStop(reason);
             _lost.Cancel(_threads);
-            _told.TrySetResult();
+            _told.Set();
         }
 
         return true;

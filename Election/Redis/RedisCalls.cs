@@ -130,7 +130,9 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         {
             cancellationToken.ThrowIfCancellationRequested();
             unanswered = request(Database);
-            var answer = await unanswered.WaitAsync(bound, clock, cancellationToken);
+            // Even an answer that is there already: who asked may be handing out the client's messages.
+            var answer = await unanswered.WaitAsync(bound, clock, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
             unanswered = null;
             return answer;
         }

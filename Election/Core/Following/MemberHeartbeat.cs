@@ -16,7 +16,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
 
     private readonly LivingMembers _members = new(with.Clock);
     private (Role Role, int Priority, string? Address)? _said;
-    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Completion _over;
     private long _next;
     private CancellationTokenSource? _beating;
     private volatile bool _sayNow;
@@ -119,7 +119,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
             _next = await BeatAsync();
         if (!_stops)
             return Math.Min(Math.Min(_next, Removes ? _removeAt : long.MaxValue), Interlocked.Read(ref _compareAt));
-        _over.TrySetResult();
+        _over.Set();
         return null;
     }
 

@@ -15,7 +15,7 @@ internal sealed class LeaderLoop : IClockWatcher
     private readonly ElectionContext _with;
     private readonly Wake _wake;
     private readonly Action? _releaseNears;
-    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Completion _over;
     private Task _work = Task.CompletedTask;
     private int _resignReason = -1;
     private volatile bool _doubted;
@@ -79,7 +79,7 @@ internal sealed class LeaderLoop : IClockWatcher
     {
         Leadership.End(LossReason.Stopped);
         await ReleaseAsync();
-        _over.TrySetResult();
+        _over.Set();
     }
 
     /// <summary>Ends without giving back, after something broke that must not: the seat goes on when its lease ends.</summary>
@@ -92,7 +92,7 @@ internal sealed class LeaderLoop : IClockWatcher
         }
         finally
         {
-            _over.TrySetResult();
+            _over.Set();
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class LeaderLoop : IClockWatcher
         finally
         {
             Clocks.Remove(this);
-            _over.TrySetResult();
+            _over.Set();
         }
     }
 

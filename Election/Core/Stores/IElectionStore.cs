@@ -1,6 +1,7 @@
 namespace AspireElection;
 
 /// <summary>A place where elections live: seat, members and ledger together. A new store starts here.</summary>
+/// <remarks>One inside this library waits through <c>LeaseWaiter</c> and is observed through <c>SeatWatch</c>.</remarks>
 public interface IElectionStore : ILeaseStore, IMembership, ILedger, IAsyncDisposable
 {
     /// <summary>

@@ -17,6 +17,9 @@ internal abstract class Sleeper(TimeProvider clock, TimeSpan slice)
     /// <summary>What is waited for; the ticker's.</summary>
     internal long Due { get; set; }
 
+    /// <summary>From when it may go on together with others; the ticker's.</summary>
+    internal long Earliest { get; set; }
+
     /// <summary>Where it stands among those that wait, -1 where it does not; the ticker's.</summary>
     internal int Place { get; set; } = -1;
 

@@ -59,6 +59,8 @@ internal sealed class Ticker
     public void Begin(Sleeper sleeper, long due)
     {
         sleeper.Due = due;
+        // A short wait, as the pause after a failure, keeps most of its length.
+        sleeper.Earliest = due - Math.Min(sleeper.Slack, (due - _clock.GetTimestamp()) / 4);
         _line.Add(sleeper);
         if (due < _looksAt)
             LookAtFirst();
@@ -75,7 +77,7 @@ internal sealed class Ticker
             _looksAt = long.MaxValue;
             var (now, areMany) = (_clock.GetTimestamp(), _line.Count >= Many);
             // Early only beside one whose time has come: a mere look at the clock must not shorten everybody's period.
-            while (_line.First is { } first && now >= (areMany && over is not null ? first.Due - first.Slack : first.Due))
+            while (_line.First is { } first && now >= (areMany && over is not null ? first.Earliest : first.Due))
             {
                 _line.Remove(first);
                 (over ??= []).Add(first);

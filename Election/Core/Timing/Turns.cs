@@ -18,7 +18,7 @@ internal abstract class Turns(TimeProvider clock, TimeSpan slice) : Sleeper(cloc
     protected abstract ValueTask<long?> TurnAsync(bool woken);
 
     /// <summary>Begins, here and now.</summary>
-    protected void BeginTurns() => _ = TurnAfterTurnAsync(false);
+    protected void BeginTurns() => _ = Apart.Start(() => TurnAfterTurnAsync(false));
 
     internal sealed override void End(bool wasSet)
     {

@@ -8,7 +8,8 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, string serverStart, TimeSpan lease)
 {
-    // A shared lock that cannot be had shows that its owner lives.
+    // A shared lock that cannot be had shows that its owner lives. Tokens are the server's time in µs at least; server_epoch is start/timeline/mark.
+    // $1 to $12: a column for each part of a Wish, which explains them; seen: the highest token that the candidate knows.
     // $13: this session's holder key, $14: the lease in ms, $15: the server's start, $16: the longest lease of the session's seats.
     private static readonly string Text = $"""
         WITH server AS MATERIALIZED (

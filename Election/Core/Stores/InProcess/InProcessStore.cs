@@ -22,7 +22,6 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     }
 
     private readonly ConcurrentDictionary<string, Election> _elections = new(StringComparer.Ordinal);
-    private Observations? _observations;
     private volatile bool _disposed;
 
     /// <inheritdoc/>
@@ -54,8 +53,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
 
     /// <inheritdoc/>
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
-        LazyInitializer.EnsureInitialized(ref _observations, () => new Observations(dropped, seat => Of(seat.Election).Seat.Watch(seat)))
-            .ObserveAsync(election, cancellationToken);
+        Of(election).Observers.ObserveAsync(election, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
@@ -126,9 +124,12 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     public ValueTask DisposeAsync()
     {
         _disposed = true;
-        _observations?.Close(new ObjectDisposedException(nameof(InProcessStore)));
         foreach (var election in _elections.Values)
+        {
+            election.Observers.Close(new ObjectDisposedException(nameof(InProcessStore)));
             election.Seat.Dispose();
+        }
+
         return ValueTask.CompletedTask;
     }
 
@@ -145,12 +146,14 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     private Election Of(string name)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        return _elections.GetOrAdd(name, static (_, clock) => new Election(clock), clock);
+        return _elections.GetOrAdd(name, static (_, with) => new Election(with.clock, new Seat(with.clock), with.dropped), (clock, dropped));
     }
 
-    private sealed class Election(TimeProvider clock)
+    private sealed class Election(TimeProvider clock, Seat seat, Action<string>? dropped)
     {
-        public Seat Seat { get; } = new(clock);
+        public Seat Seat { get; } = seat;
+
+        public Observations Observers { get; } = new(dropped, seat.Watch);
 
         public MemberList Members { get; private set; } = new(clock);
 

@@ -40,7 +40,8 @@ internal sealed class Seat : ISeatWatch, IDisposable
         }
     }
 
-    public Sighting Newest => _state;
+    /// <summary>Free also where the timer that ends the lease is late.</summary>
+    public Sighting Newest => _state is var state && state.Leader is not null && _clock.GetTimestamp() >= state.EndsAt ? new Sighting(null, state.EndsAt) : state;
 
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
         LeaseWaiter.AcquireAsync(new InProcessPlaceInLine(this, _clock, candidacy, Interlocked.Increment(ref _arrivals)), _clock, cancellationToken);
