@@ -53,7 +53,7 @@ public sealed class PostgresStore : IElectionStore
         var errors = new PostgresErrors(dataSource.ConnectionString);
         var schema = new PostgresSchema(_settings, errors);
         var standing = new StandingMembers(clock);
-        _pool = new PooledStatements(_settings, schema, errors);
+        _pool = new PooledStatements(_settings, schema, errors, clock);
         _membership = new PostgresMembership(_pool, standing);
         _ledger = new PostgresLedger(_pool);
         _observation = new PostgresObservation(_settings, schema, errors, clock);

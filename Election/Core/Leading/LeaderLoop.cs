@@ -14,7 +14,6 @@ internal sealed class LeaderLoop : IClockWatcher
 
     private readonly ElectionContext _with;
     private readonly Wake _wake;
-    private readonly Action? _releaseNears;
     private Completion _over;
     private Task _work = Task.CompletedTask;
     private int _resignReason = -1;
@@ -32,7 +31,6 @@ internal sealed class LeaderLoop : IClockWatcher
         _clockOffset = Clocks.Offset;
         StartedAt = _turnedAt = Clock.GetTimestamp();
         _renewAt = grant.AnchoredAt + Times.RenewPeriod.ToTicksOf(Clock);
-        _releaseNears = grant.ReleaseNears;
         Leadership = leadership;
     }
 
@@ -60,12 +58,9 @@ internal sealed class LeaderLoop : IClockWatcher
     /// <summary>Asks for an orderly end; the first reason stays.</summary>
     public void Resign(LossReason reason)
     {
-        var isFirst = Interlocked.CompareExchange(ref _resignReason, (int)reason, -1) == -1;
+        Interlocked.CompareExchange(ref _resignReason, (int)reason, -1);
         // Also where it resigns already: who disposes the leadership may be the last to whom the loop gives time.
         _wake.Set();
-        // While the loop wakes; where there is work, when that has ended.
-        if (isFirst && HasEnded)
-            _releaseNears?.Invoke();
     }
 
     /// <summary>Wakes the loop after somebody ended the leadership.</summary>
@@ -301,15 +296,8 @@ internal sealed class LeaderLoop : IClockWatcher
     }
 
     private void WakeAfterWork() => _ = _work.ContinueWith(
-        static (_, leaderLoop) => ((LeaderLoop)leaderLoop!).WorkEnded(), this, CancellationToken.None,
+        static (_, wake) => ((Wake)wake!).Set(), _wake, CancellationToken.None,
         TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-
-    private void WorkEnded()
-    {
-        _wake.Set();
-        if (ResignReason is not null)
-            _releaseNears?.Invoke();
-    }
 
     /// <summary>What moved the clocks apart may have outlasted the lease: renew at once.</summary>
     void IClockWatcher.ClocksParted(TimeSpan offset)

@@ -3,15 +3,22 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>What is no seat goes through the user's pool: members and ledger.</summary>
-internal sealed class PooledStatements(ConnectionSettings settings, PostgresSchema schema, PostgresErrors errors) : IDisposable
+internal sealed class PooledStatements(ConnectionSettings settings, PostgresSchema schema, PostgresErrors errors, TimeProvider clock) : IDisposable
 {
+    private static readonly TimeSpan WayFor = TimeSpan.FromMilliseconds(200);
+
     /// <summary>So many run at once: hundreds of elections must not take a connection each.</summary>
     private readonly SemaphoreSlim _few = new(4);
     private volatile bool _hasTables;
+    private volatile Task _way = Task.CompletedTask;
+
+    /// <summary>Hundreds of seats were just taken, and more may follow: what their leaders have to write would take the server from those.</summary>
+    public void MakeWay() => _way = Task.Delay(WayFor, clock);
 
     /// <summary>The rows of the answer. The statements are asked for when the connection is there, and anew for each repeat.</summary>
     public async Task<List<T>> QueryAsync<T>(Func<NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
     {
+        await _way.WaitAsync(cancellationToken);
         for (var repeated = 0; ; repeated++)
         {
             await _few.WaitAsync(cancellationToken);

@@ -57,23 +57,6 @@ internal static class Sql
         return rows;
     }
 
-    /// <summary>Runs statements that are apart, of which the server may refuse all but one.</summary>
-    public static async Task RunForAsync(this NpgsqlBatch batch, NpgsqlBatchCommand needed, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await batch.ExecuteNonQueryAsync(cancellationToken);
-        }
-        catch (NpgsqlException exception) when (
-            batch.Connection!.State == ConnectionState.Open &&
-            (exception.InnerException is AggregateException several ? several.InnerExceptions.All(IsOfAnother) : IsOfAnother(exception)))
-        {
-            // What was needed is done.
-        }
-
-        bool IsOfAnother(Exception exception) => exception is PostgresException { BatchCommand: { } refused } && refused != needed;
-    }
-
     /// <summary>Until it is woken, it is time, or the server says something. A read is pending, so this throws as soon as the session has ended.</summary>
     public static async Task IdleAsync(this NpgsqlConnection connection, Wake wake, long until)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data;
 using AspireElection.Timing;
 using Npgsql;
 
@@ -30,6 +31,19 @@ internal sealed class PostgresObservation(ConnectionSettings settings, PostgresS
     private readonly CancellationTokenSource _closing = new();
     private Action<string>? _free;
     private Task? _listening;
+
+    /// <summary>Sends <see cref="Tell"/> or <see cref="TellFree"/>.</summary>
+    public static async Task TellAsync(NpgsqlConnection connection, string how, IEnumerable<string> elections, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await connection.RunAsync([Sql.Of(how, elections.Column(e => e))], cancellationToken);
+        }
+        catch (PostgresException) when (connection.State == ConnectionState.Open)
+        {
+            // As when the queue is full. Who is not told looks by itself, a little later.
+        }
+    }
 
     public ISeatWatch WatchOf(ObservedSeat seat) => new Watch(this, seat);
 

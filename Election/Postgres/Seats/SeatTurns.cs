@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Postgres;
 internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatNews news, PostgresErrors errors, TimeProvider clock)
 {
     /// <summary>How many seats one statement takes: renewals wait for no longer than that.</summary>
-    private const int AtOnce = 512;
+    public const int AtOnce = 512;
 
     /// <summary>How often in a row seats may fail to be given back: a session that cannot do that is given up.</summary>
     private const int MostFailures = 20;

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Gives seats back in one round trip: marks their terms, frees their locks, and wakes who waits.</summary>
+/// <summary>Gives seats back: marks their terms, frees their locks, and wakes who waits.</summary>
 /// <remarks>
 /// Only the freeing must succeed: a row that somebody keeps locked goes without its mark, and a message that cannot be sent keeps nobody
 /// from the seat. The mark waits for no disk: after a crash none is believed.
@@ -17,26 +17,35 @@ internal sealed class GiveBackStatement(NpgsqlConnection connection, SeatKey key
         WHERE t.ctid = (SELECT ctid FROM election_terms WHERE election = own.election AND token = own.token AND lock_key = $5 FOR UPDATE SKIP LOCKED)
         """;
 
-    // In this order: whoever is woken by the end of the holder's lock finds the seat free. Unlocking what is not locked only warns.
+    // The holder's lock is kept until the commit: whoever its end wakes finds the mark. Unlocking what is not locked only warns.
     private const string Free = """
         SELECT count(pg_advisory_unlock(seat)), count(pg_advisory_unlock_shared(old)),
-            CASE WHEN $4 THEN concat(pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
+            CASE WHEN $4 THEN concat(pg_try_advisory_xact_lock($3), pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
                 set_config('idle_session_timeout', '0', false), set_config('statement_timeout', '0', false)) END
         FROM unnest($1::bigint[], $2::bigint[]) AS s (seat, old)
         """;
 
-    private readonly NpgsqlBatch _batch = connection.Batch([new(Mark), new(Free), new(PostgresObservation.TellFree)], apart: true);
+    private readonly NpgsqlBatch _batch = connection.Batch([new(Mark), new(Free)]);
     private Task? _prepared;
 
     /// <summary>With its last seat the session gives up the lock <paramref name="holder"/>, which wakes who waits, and takes the next key.</summary>
     public async Task RunAsync(IReadOnlyList<HeldSeat> seats, long holder, bool isLast, CancellationToken cancellationToken)
     {
-        var older = seats.Column(s => keys.Of(s.Candidacy).Older);
-        _batch.BatchCommands[0].With(seats.Column(s => s.Term.Election), seats.Column(s => s.Term.Token), seats.Column(s => s.IsGivenBack), older, holder);
-        var free = _batch.BatchCommands[1].With(seats.Column(s => keys.Of(s.Candidacy).Seat), older, holder, isLast);
-        // Of a seat without a term nobody has heard.
-        _batch.BatchCommands[2].With(seats.Where(s => !isLast && s.Term.Token > 0).Column(s => s.Term.Election));
+        var (own, older) = (seats.Column(s => keys.Of(s.Candidacy).Seat), seats.Column(s => keys.Of(s.Candidacy).Older));
+        var mark = _batch.BatchCommands[0].With(seats.Column(s => s.Term.Election), seats.Column(s => s.Term.Token), seats.Column(s => s.IsGivenBack), older, holder);
+        _batch.BatchCommands[1].With(own, older, holder, isLast);
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
-        await _batch.RunForAsync(free, cancellationToken);
+        try
+        {
+            await _batch.ExecuteNonQueryAsync(cancellationToken);
+        }
+        catch (PostgresException refused) when (refused.BatchCommand == mark)
+        {
+            await connection.RunAsync([Sql.Of(Free, own, older, holder, isLast)], cancellationToken);
+        }
+
+        // Of a seat without a term nobody has heard.
+        if (!isLast && seats[0].Term.Token > 0)
+            await PostgresObservation.TellAsync(connection, PostgresObservation.TellFree, seats.Select(s => s.Term.Election), cancellationToken);
     }
 }

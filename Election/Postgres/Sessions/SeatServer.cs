@@ -35,7 +35,7 @@ internal sealed class SeatServer(
             var life = await connection.QueryAsync(
                 [WaiterRegister.Sweep(), new(LeaveMark), Sql.Of(ShowLife, WaiterRegister.Class)], row => (Presence: row.GetInt32(0), Holder: row.GetInt64(1)), cancellationToken);
             var keys = new SeatKey(tables.Schema ?? throw errors.Unfit("the table election_terms is gone; it is created again"));
-            var session = new SeatSession(connection, schema, backend, life[0].Presence, life[0].Holder, lease)
+            var session = new SeatSession(connection, schema, pool, backend, life[0].Presence, life[0].Holder, lease)
             {
                 Take = new TakeStatement(connection, keys, await ServerCheck.StartOfAsync(connection, cancellationToken), lease),
                 GiveBack = new GiveBackStatement(connection, keys),

@@ -5,7 +5,8 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>A session at a real server; <see cref="SeatServer"/> opens it.</summary>
-internal sealed class SeatSession(NpgsqlConnection connection, PostgresSchema schema, int backend, int presence, long holderKey, TimeSpan bearsSilence) : ISeatSession
+internal sealed class SeatSession(
+    NpgsqlConnection connection, PostgresSchema schema, PooledStatements pool, int backend, int presence, long holderKey, TimeSpan bearsSilence) : ISeatSession
 {
     private const string Beat = "SELECT pg_backend_pid(), set_config('idle_session_timeout', $1, false)";
 
@@ -23,7 +24,10 @@ internal sealed class SeatSession(NpgsqlConnection connection, PostgresSchema sc
     {
         try
         {
-            return await Take.RunAsync(wishes, holderKey, bearsSilence, _abort.Token);
+            var answers = await Take.RunAsync(wishes, holderKey, bearsSilence, _abort.Token);
+            if (answers is { Length: SeatTurns.AtOnce } and [.., TakeAnswer.Taken])
+                pool.MakeWay();
+            return answers;
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
@@ -42,10 +46,10 @@ internal sealed class SeatSession(NpgsqlConnection connection, PostgresSchema sc
 
     public async Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections)
     {
-        var register = WaiterRegister.Change(waiters, presence);
-        await using var batch = connection.Batch([register, Sql.Of(PostgresObservation.Tell, elections.Column(e => e))], apart: true);
-        // Observers that are not told look by themselves, a little later.
-        await batch.RunForAsync(register, _abort.Token);
+        if (elections.Count > 0)
+            await PostgresObservation.TellAsync(connection, PostgresObservation.Tell, elections, _abort.Token);
+        if (waiters.Count > 0)
+            await connection.RunAsync([WaiterRegister.Change(waiters, presence)], _abort.Token);
     }
 
     public async Task<bool> BeatAsync(TimeSpan lease)
