@@ -48,8 +48,8 @@ public sealed class WakeTests
     [Fact]
     public void Of_many_waits_those_within_their_slack_end_with_the_first_and_none_before_it() => SimulatedWorld.Run(async world =>
     {
-        // The look at the clock after one slice is within the slack of the first.
-        var (first, slack) = (world.Clock.Now + (Slice * 1.2).Ticks, (Slice / 2).Ticks);
+        // The look at the clock after four slices is within the slack of the first.
+        var (first, slack) = (world.Clock.Now + (Slice * 4.2).Ticks, (Slice / 2).Ticks);
         var dues = Enumerable.Range(0, 1000).Select(i => first + i * TimeSpan.TicksPerMillisecond).ToList();
         var ends = await Task.WhenAll(dues.Select(EndAsync));
         Assert.Equal([first, first + slack + TimeSpan.TicksPerMillisecond], ends.Distinct());
@@ -59,6 +59,18 @@ public sealed class WakeTests
             await new Wake(world.Clock, Slice) { Slack = slack }.WaitUntilAsync(due);
             return world.Clock.Now;
         }
+    });
+
+    [Fact]
+    public void A_wait_that_is_shorter_than_its_slack_keeps_most_of_its_length() => SimulatedWorld.Run(async world =>
+    {
+        var began = world.Clock.Now;
+        await Task.WhenAll(Enumerable.Range(1, 200).Select(async i =>
+        {
+            var length = i * TimeSpan.TicksPerMillisecond;
+            await new Wake(world.Clock, Slice) { Slack = Slice.Ticks }.WaitUntilAsync(began + length);
+            Assert.InRange(world.Clock.Now - began, length * 3 / 4, length + TimeSpan.TicksPerMillisecond);
+        }));
     });
 
     [Fact]
