@@ -14,9 +14,9 @@ public sealed class PageUseTests(RedisRun run)
         var told = bars.Locator("p:visible");
         await AspireRun.Expect(told).ToContainTextAsync("done on worker-");
         var text = await told.InnerTextAsync();
-        // By the keyboard to the one before it, where there is one; and other runs come meanwhile.
-        var count = await bars.Locator("label").CountAsync();
-        await Wait.UntilAsync<string>("another run", TimeSpan.FromSeconds(30), async () => (await bars.Locator("label").CountAsync() > count ? "yes" : null, "no other run"));
+        // Not by their number: only the last runs have a bar.
+        var newest = await bars.Locator("label").Last.GetAttributeAsync("for");
+        await Wait.UntilAsync<string>("another run", TimeSpan.FromSeconds(30), async () => (await bars.Locator("label").Last.GetAttributeAsync("for") != newest ? "yes" : null, "no other run"));
         Assert.Equal(text, await told.InnerTextAsync());
         page.AssertNothingWentWrong();
     }

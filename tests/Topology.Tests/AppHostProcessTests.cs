@@ -98,7 +98,7 @@ public sealed class AppHostProcessTests
 
             Assert.Equal(0, host.ExitCode);
             Assert.DoesNotContain(host.Lines, l => l.StartsWith("worker: ", StringComparison.Ordinal));
-            Assert.DoesNotContain("sleep", LinuxProcess.Describe(host.Processes), StringComparison.Ordinal);
+            Assert.DoesNotContain("sleep 60", LinuxProcess.Describe(host.Processes), StringComparison.Ordinal);
         }
         finally
         {

@@ -57,12 +57,12 @@ internal static class Sql
         return rows;
     }
 
-    /// <summary>Until it is woken, it is time, or the server says something. A read is pending, so this throws as soon as the session has ended.</summary>
-    public static async Task IdleAsync(this NpgsqlConnection connection, Wake wake, long until)
+    /// <summary>Until it is woken, it is time, or the server says something. A read is pending, so the end of the session is answered at once, with its reason.</summary>
+    public static async Task<Exception?> IdleAsync(this NpgsqlConnection connection, Wake wake, long until)
     {
         var woken = wake.WaitUntilAsync(until).AsTask();
         if (woken.IsCompleted)
-            return;
+            return null;
         using var enough = new CancellationTokenSource();
         var read = connection.State == ConnectionState.Open ? connection.WaitAsync(enough.Token) : Task.FromException(new NpgsqlException("the session has ended"));
         if (await Task.WhenAny(woken, read) == read)
@@ -70,8 +70,7 @@ internal static class Sql
         else
             enough.Cancel(); // Only the read; the session stays as it is.
         await Task.WhenAll(woken, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!read.IsCanceled)
-            await read;
+        return read.Exception?.InnerException;
     }
 
     public static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";

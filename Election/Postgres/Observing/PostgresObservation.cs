@@ -91,10 +91,10 @@ internal sealed class PostgresObservation(ConnectionSettings settings, PostgresS
             while (Wanted(ref pollAt) is { } elections)
             {
                 closing.ThrowIfCancellationRequested();
-                if (elections.Count == 0)
-                    await connection.IdleAsync(_wake, pollAt);
-                else
+                if (elections.Count > 0)
                     pollAt = Math.Min(pollAt, clock.After(await LookAsync(connection, elections)));
+                else if (await connection.IdleAsync(_wake, pollAt) is { } end)
+                    throw end;
             }
         }
         catch (Exception exception)

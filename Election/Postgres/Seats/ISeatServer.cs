@@ -38,8 +38,8 @@ internal interface ISeatSession : IAsyncDisposable
     /// <summary>Waits until the holder's lock is free, unless it has let one of these seats go. False when that took too long for one statement.</summary>
     Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting);
 
-    /// <summary>Until it is woken or it is time; throws as soon as the session has ended.</summary>
-    Task IdleAsync(Wake wake, long until);
+    /// <summary>Until it is woken or it is time, or with the reason as soon as the session has ended. Not thrown: two lead for as long as that takes.</summary>
+    Task<Exception?> IdleAsync(Wake wake, long until);
 
     /// <summary>Ends whatever is under way, and with it the session. Never blocks.</summary>
     void Abort();

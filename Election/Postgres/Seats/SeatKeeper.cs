@@ -162,9 +162,7 @@ internal sealed class SeatKeeper : IAsyncDisposable
         _unneededAt = _lines.Count > 0 ? long.MaxValue : Math.Min(_unneededAt, _clock.After(LongestUnneeded));
         if (_session is null)
             await RestAsync(_turns.NextAt);
-        else if (_clock.GetTimestamp() < _unneededAt)
-            await _session.IdleAsync(_wake, Math.Min(_unneededAt, _turns.NextAt));
-        else
+        else if (_clock.GetTimestamp() >= _unneededAt || await _session.IdleAsync(_wake, Math.Min(_unneededAt, _turns.NextAt)) is not null)
             await GiveUpSessionAsync();
     }
 

@@ -64,7 +64,7 @@ internal sealed class SeatSession(
 
     public Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting) => Wait.RunAsync(holder, waiting, _abort.Token);
 
-    public Task IdleAsync(Wake wake, long until) => connection.IdleAsync(wake, until);
+    public Task<Exception?> IdleAsync(Wake wake, long until) => connection.IdleAsync(wake, until);
 
     public void Abort() => _ = _abort.CancelAsync();
 

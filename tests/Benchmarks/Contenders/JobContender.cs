@@ -22,6 +22,8 @@ internal sealed class JobContender(NpgsqlDataSource database, string seat, TimeS
         {
             options.NodeId = Guid.NewGuid().ToString("N");
             options.LeaseDuration = lease;
+            // As on another machine, and as cold as the others.
+            options.ReplacesDeadAtOnce = options.Rehearses = false;
         }).UsePostgres().AddLeaderJob<Lead>();
         _host = builder.Build();
         await _host.StartAsync();

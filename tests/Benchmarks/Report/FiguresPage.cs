@@ -24,11 +24,11 @@ internal static class FiguresPage
 
             ## How it was measured
             Real processes and servers on one machine: {machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, .NET {machine.DotNet}{string.Concat(machine.Servers.Select(s => $", {s.Key} {s.Value}"))}; {findings.Began:yyyy-MM-dd}, commit {machine.Commit}.
-            All use the same servers. What takes milliseconds is measured by turns, and what takes seconds at the same time.
+            All use the same servers. What takes milliseconds is measured by turns; what takes seconds for some, as all rows of jobs and Kubernetes, at the same time.
 
             - **Everybody has a lease of 10 s** where there is one. All else is the default or what the documentation shows, and what is set is to the advantage of the other:
               - DistributedLock: the defaults. On Redis a waiter looks again after up to 0.8 s; less (`BusyWaitSleepTime`) is faster, and costs more requests. "{Names.ToldLock}" uses `HandleLostToken`, as a leader must that wants to know that it leads no more. Its session is then busy, and PostgreSQL looks every second whether the process is there (`client_connection_check_interval`, which is off by default).
-              - RedLock.net tries again every second. Its renewals block threads, so the pool may grow at once (`SetMinThreads`).
+              - RedLock.net tries again every second, with its own repeats in each try. Its renewals block threads, so the pool may grow at once (`SetMinThreads`).
               - Quartz is clustered on PostgreSQL: a sign of life every 5 s instead of 7.5, and as much again until a node counts as dead. The job asks for recovery, a shutdown hands it back, and an idle scheduler looks for work every second instead of every 30.
               - Hangfire runs on PostgreSQL with a sliding invisibility timeout, looks for work every second instead of every 15, listens for it too (`EnableLongPolling`), and stops a job at once instead of after half a second.
               - KubernetesClient: `LeaderElector`, which tries again every 2 s. It does not give its Lease back. It is compared with 20 elections, because 1,000 would keep the API server busy.
@@ -37,7 +37,7 @@ internal static class FiguresPage
             - **All of a row are warmed up alike.** Before a resign, and before a kill that is seen at once, the follower has had the seat and given it back. Before the other kills, those of jobs and of 2,000 elections among them, it is a new process. The moments are spread evenly over the time between two looks or renewals.
             - **A follower of {Names.Own} is told** when the leader resigns. The others look again now and then, except for a lock of PostgreSQL.
             - **`ReplacesDisconnectedAtOnce`** has its price: the first in line asks the server ten times a second, and two may lead where the server alone sees a connection closed. It helps once in a lease.
-            - **Killed** is a SIGKILL of the leader's process. The others behave as if it ran on another machine, except where the row says that all are on one, and with files.
+            - **Killed** is a SIGKILL of the leader's process. The others behave as if it ran on another machine, except where the row says that all are on one, and with files. PostgreSQL sees the connection close; where a whole machine is lost, the lease decides there too.
             - **Requests** are round trips to the server, with those by which the client library looks after its connection. Those to Kubernetes are counted over HTTP/1.1.
             - **Processor time** is that of the process, without the server's: the median of five leases, after half a minute or more. A **wake-up** is one of any of its threads.
             - **Memory** is what the elections take more than one, after a garbage collection.

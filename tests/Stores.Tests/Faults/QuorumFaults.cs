@@ -47,9 +47,8 @@ internal static class QuorumFaults
         strike.NobodyLongerThanTrust(at + Told);
         foreach (var follower in strike.Followers)
             await follower.Process.EndAsync();
-        var back = RunClock.Now;
         await Task.WhenAll(strike.Followers.Select(f => f.StartAsync()));
-        await strike.NextTermAsync(back);
+        await strike.NextTermAsync(RunClock.Now);
     }
 
     /// <summary>What they stored makes the terms go on growing.</summary>
@@ -60,9 +59,8 @@ internal static class QuorumFaults
             node.Process.Kill();
         foreach (var node in strike.Cluster.Nodes)
             await node.Process.EndAsync();
-        var back = RunClock.Now;
         await Task.WhenAll(strike.Cluster.Nodes.Select(n => n.StartAsync()));
-        await strike.NextTermAsync(back);
+        await strike.NextTermAsync(RunClock.Now);
     }
 
     private static Task<int> Drill(Node node, string drill, TimeSpan time) =>

@@ -113,7 +113,7 @@ internal class TcpProxy : IAsyncDisposable
             while (true)
                 _ = ServeAsync(await listener.AcceptSocketAsync(_ending.Token));
         }
-        catch (Exception exception) when (exception is SocketException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception exception) when (exception is SocketException or OperationCanceledException or InvalidOperationException)
         {
             // It was told to refuse, or to end.
         }

@@ -38,14 +38,13 @@ internal sealed class SeatEnd(SessionClient client, SessionServer server, Backen
     public Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting) => AskAsync<bool>(
         "wait for an end", s_longestWait + s_slack, answer => server.Wait(backend, holder, [.. waiting.Select(c => c.Election)], s_longestWait, answer));
 
-    public async Task IdleAsync(Wake wake, long until)
+    public async Task<Exception?> IdleAsync(Wake wake, long until)
     {
         _idle = wake;
         if (IsOpen)
             await wake.WaitUntilAsync(until);
         _idle = null;
-        if (!IsOpen)
-            throw new NpgsqlException("the server ended the session");
+        return IsOpen ? null : new NpgsqlException("the server ended the session");
     }
 
     public void Abort()
