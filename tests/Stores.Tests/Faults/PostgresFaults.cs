@@ -24,7 +24,10 @@ internal static class PostgresFaults
         var at = await strike.RandomPhaseAsync();
         strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded);
         await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {OfSeat}");
-        await strike.NextTermAsync(at);
+        var heardBy = (await strike.NextTermAsync(at)).Start + Bounds.SessionEnded;
+        // As with every other bound, what the machine was measured to be late is no fault of the old leader.
+        await Strike.WaitUntilAsync(heardBy);
+        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded + Lateness.Excused(at, heardBy));
     }
 
     private static async Task ConnectionLimitAsync(Strike strike)

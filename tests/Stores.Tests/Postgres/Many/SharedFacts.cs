@@ -20,8 +20,9 @@ public abstract class SharedFacts(PostgresServer server) : PostgresFacts(server)
         election, new CandidateId(node, Guid.NewGuid().ToString("N")), lease ?? LongLease, priority, null,
         () => Doubted.TryAdd($"{election} {node}", Clock.GetTimestamp()));
 
-    protected async Task<Grant[]> AcquireAll(IElectionStore store, IEnumerable<string> elections, string node, TimeSpan? lease = null) =>
-        await Task.WhenAll(elections.Select(e => Acquire(store, StandFor(e, node, lease))));
+    /// <summary>On the pool: the context of a test starts a thread for each of thousands of answers.</summary>
+    protected Task<Grant[]> AcquireAll(IElectionStore store, IEnumerable<string> elections, string node, TimeSpan? lease = null) =>
+        Task.Run(() => Task.WhenAll(elections.Select(e => Acquire(store, StandFor(e, node, lease)))));
 
     protected Task UntilRegistered(IReadOnlyCollection<string> elections, int each = 1) => Until(
         async () => await AskAsync<long>("SELECT count(*) FROM election_waiters WHERE election = ANY ($1)", (object)elections.ToArray())
