@@ -79,21 +79,25 @@ public sealed class AspireDashboardTests(AspireRun run)
     [Fact]
     public async Task The_term_is_among_the_metrics_of_the_leader()
     {
-        var leader = (await run.ElectionAsync()).Leader!;
-        var page = await run.OpenAsync($"/metrics/resource/{leader.NodeId}?meter=AspireElection&instrument=election.term&view=Table");
+        var page = await run.OpenAsync("/");
 
-        await AspireRun.Expect(page.GetByRole(AriaRole.Heading, new() { Name = "election.term" })).ToBeVisibleAsync();
-        var term = page.GetByText(leader.Term.ToString(CultureInfo.InvariantCulture)).First;
-        try
+        // Opened anew with each look: Aspire ignores an instrument that it has not heard of yet, and its table may go on loading for ever.
+        await Wait.UntilAsync<string>("the term among the metrics", 2 * AspireRun.Limit, async () =>
         {
-            await term.WaitForAsync(new() { Timeout = 20_000 });
-        }
-        catch (TimeoutException)
-        {
-            // Aspire's table may go on loading for ever.
-            await page.ReloadAsync();
-            await AspireRun.Expect(term).ToBeVisibleAsync();
-        }
+            var leader = (await run.ElectionAsync()).Leader!;
+            var term = leader.Term.ToString(CultureInfo.InvariantCulture);
+            await page.GotoAsync(run.AddressOf($"/metrics/resource/{leader.NodeId}?meter=AspireElection&instrument=election.term&view=Table"));
+            try
+            {
+                await page.GetByRole(AriaRole.Heading, new() { Name = "election.term" }).WaitForAsync(new() { Timeout = 10_000 });
+                await page.GetByText(term).First.WaitForAsync(new() { Timeout = 15_000 });
+                return (term, "");
+            }
+            catch (TimeoutException missing)
+            {
+                return (null, missing.Message);
+            }
+        });
     }
 
     private static ILocator RowOf(IPage page, string resource) => page.GetByRole(AriaRole.Row).Filter(new() { HasText = resource });
