@@ -186,8 +186,10 @@ internal sealed class LeaderLoop : IClockWatcher
             else if (Leadership.Extend(sentAt + Times.Trust.ToTicksOf(Clock)))
                 SayRenewed();
         }
-        catch (Exception exception)
+        catch (Exception thrown)
         {
+            // Only its limit cancels a renewal.
+            var exception = thrown is OperationCanceledException ? new TimeoutException() : thrown;
             // Unknown: the renewal may or may not have been applied. Trust is neither stretched nor ended.
             _with.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), exception);
             ElectionTelemetry.Fail(span, exception);

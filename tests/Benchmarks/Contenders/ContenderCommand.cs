@@ -68,8 +68,7 @@ internal static class ContenderCommand
                     Console.WriteLine(Resigned);
                     break;
                 case "collect":
-                    GC.Collect(2, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                    Console.WriteLine(Collected);
+                    Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Collected} {GC.GetTotalMemory(forceFullCollection: true)}"));
                     break;
             }
         }
@@ -99,7 +98,7 @@ internal static class ContenderCommand
                 return seat => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(seat, allowHashing: true), connection), isTold: false);
             case ("told-lock", Names.Postgres):
                 // Its session is always busy: else the server would see after up to a minute that the process is gone.
-                var watched = $"{connection};Options=-c client_connection_check_interval=1000";
+                var watched = $"{connection};Options=-c client_connection_check_interval=100";
                 return seat => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(seat, allowHashing: true), watched), isTold: true);
             case ("lock", Names.Redis):
                 var database = (await ConnectionMultiplexer.ConnectAsync(connection)).GetDatabase();

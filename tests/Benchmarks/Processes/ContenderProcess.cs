@@ -33,21 +33,20 @@ internal sealed class ContenderProcess(Elector elector, string node) : MeasuredP
     }
 
     /// <summary>When it knew that it leads in all its seats, by its own word.</summary>
-    public async Task<long> LeadsAsync() => StampOf(await SaysAsync(Stamps.Leads));
+    public async Task<long> LeadsAsync() => NumberOf(await SaysAsync(Stamps.Leads));
 
     /// <summary>Orders it to resign; returns when it was about to, by its own word.</summary>
     public async Task<long> ResignAsync()
     {
         Order("resign");
-        return StampOf(await SaysAsync(Stamps.Resigning));
+        return NumberOf(await SaysAsync(Stamps.Resigning));
     }
 
-    /// <summary>What it has of the machine's memory, in MB, without what it only has not cleared away yet.</summary>
+    /// <summary>Its live objects, in MB. The size of a process varies by several MB with what was compiled.</summary>
     public async Task<double> MemoryAsync()
     {
         Order("collect");
-        await SaysAsync(ContenderCommand.Collected);
-        return OwnMegabytes;
+        return NumberOf(await SaysAsync(ContenderCommand.Collected)) / 1e6;
     }
 
     public Task ResignedAsync() => SaysAsync(ContenderCommand.Resigned);
@@ -62,5 +61,5 @@ internal sealed class ContenderProcess(Elector elector, string node) : MeasuredP
 
     private Task<string> SaysAsync(string word) => SaysAsync(word, s_patience);
 
-    private static long StampOf(string line) => long.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture);
+    private static long NumberOf(string line) => long.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture);
 }

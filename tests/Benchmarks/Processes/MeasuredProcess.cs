@@ -16,9 +16,6 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
     /// <summary>This program.</summary>
     public const string Benchmarks = "Benchmarks.dll";
 
-    /// <summary>Without the pages of files, which the system takes away as it likes.</summary>
-    protected double OwnMegabytes => Status($"/proc/{Process.Id}", "RssAnon:") / 1024.0;
-
     /// <summary>Over that time: its processor time in percent of a core, and how often in a second one of its threads was woken.</summary>
     public async Task<(double Percent, double WakeUps)> CostAsync(TimeSpan time, CancellationToken stop)
     {
@@ -56,7 +53,7 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
     }
 
     private static long Status(string folder, string field) => long.Parse(
-        File.ReadLines($"{folder}/status").First(l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..].TrimEnd('k', 'B'), CultureInfo.InvariantCulture);
+        File.ReadLines($"{folder}/status").First(l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..], CultureInfo.InvariantCulture);
 
     [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
     private static partial int ProcessorClockOf(int process, out int clock);
