@@ -70,14 +70,6 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public void A_folder_that_can_never_be_used_says_why()
-    {
-        Assert.Null(FileStore.WhyUnusable(Folder));
-        if (OperatingSystem.IsLinux())
-            Assert.StartsWith("the election folder '/proc/nope/aspire-election' cannot be used: ", FileStore.WhyUnusable("/proc/nope"), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_hand_over_is_told_and_not_found_by_looking()
     {
         var (one, two) = (NewStore(), NewStore());

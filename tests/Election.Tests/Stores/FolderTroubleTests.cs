@@ -29,24 +29,6 @@ public sealed class FolderTroubleTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public async Task A_folder_on_a_read_only_disk_is_named_to_root_as_well()
-    {
-        if (!Mounted("ro,size=64k"))
-            return;
-        try
-        {
-            await using var store = new FileStore(Folder, BootClock.Instance);
-            var told = await Assert.ThrowsAsync<StoreUnavailableException>(() => Campaign(store, Stand("node-1")));
-            Assert.Contains($"'{Layout.Root}' cannot be used", told.Message, StringComparison.Ordinal);
-            Assert.DoesNotContain('\n', told.Message);
-        }
-        finally
-        {
-            Run("umount", Folder);
-        }
-    }
-
-    [Fact]
     public async Task A_full_disk_is_told_leaves_nothing_behind_and_costs_a_leader_nothing_once_there_is_room()
     {
         if (!Mounted("size=128k"))

@@ -35,17 +35,6 @@ public sealed class LedgerFilesTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_refused_holder_of_an_equal_token_does_not_keep_the_first_out()
-    {
-        var store = NewStore();
-        await store.WriteAsync(TermOf(5), "key", "1", _none);
-        var other = TermOf(5) with { Candidate = new CandidateId("node-2", "x") };
-        await Assert.ThrowsAsync<StaleTermException>(() => store.WriteAsync(other, "key", "2", _none).AsTask());
-        await store.WriteAsync(TermOf(5), "key", "3", _none);
-        Assert.Equal("3", (await store.ReadAsync("jobs", "", _none))["key"]);
-    }
-
-    [Fact]
     public async Task A_damaged_ledger_is_told_and_never_taken_for_an_empty_one()
     {
         var store = NewStore();

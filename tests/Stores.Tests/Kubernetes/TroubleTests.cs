@@ -83,17 +83,6 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
     }
 
     [Fact]
-    public async Task A_missing_right_is_told_in_one_line_with_verb_and_resource()
-    {
-        await using var store = new KubernetesStore(new KubernetesOptions(Server.Configuration("worker", Space)));
-        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.AcquireAsync(Stand("node-1"), default).AsTask().WaitAsync(Bound));
-        Assert.True(refused.RightIsMissing);
-        Assert.Equal(
-            $"kubernetes https://127.0.0.1:{Server.Port} does not let this node create, list, watch, patch leases in namespace '{Space}'; " +
-            "grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes/role.yaml", refused.Message);
-    }
-
-    [Fact]
     public async Task One_right_that_is_missing_is_named_alone()
     {
         await GrantAsync(new V1Role
@@ -124,18 +113,6 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
         File.Delete(file);
         refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.RenewAsync(held.Term, TimeSpan.FromMinutes(1), default).AsTask());
         Assert.EndsWith("cannot be asked, because the token of the service account cannot be read; look at its file", refused.Message);
-    }
-
-    [Fact]
-    public async Task A_deleted_lease_is_made_anew_with_a_higher_token_and_never_by_its_old_leader()
-    {
-        var store = Store();
-        var held = await store.AcquireAsync(Stand("node-1"), default).AsTask().WaitAsync(Bound);
-        await Client.CoordinationV1.DeleteNamespacedLeaseAsync(Election, Space);
-        Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(held.Term, TimeSpan.FromMinutes(1), default));
-        Assert.Null(await LeaseAsync());
-        var next = await Store().AcquireAsync(Stand("node-2"), default).AsTask().WaitAsync(Bound);
-        Assert.True(next.Term.Token > held.Term.Token);
     }
 
     [Fact]

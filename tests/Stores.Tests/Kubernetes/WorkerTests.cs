@@ -47,6 +47,7 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
         await using var worker = new WorkerProcess(Flags("n1"));
         Assert.Equal(2, await worker.EndAsync());
         Assert.StartsWith($"kubernetes https://127.0.0.1:{Server.Port} does not let this node create, list, watch, patch leases in namespace '{Space}'", worker.Errors[^1]);
+        Assert.EndsWith("; grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes/role.yaml", worker.Errors[^1]);
     }
 
     private string Flags(string node, string token = "worker", string lease = "3s") =>

@@ -54,16 +54,20 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
     }
 
-    [Fact]
-    public async Task Fifty_waiters_do_not_rush_at_an_expired_seat()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(12)]
+    public async Task Fifty_waiters_do_not_rush_at_an_expired_seat(int deadAhead)
     {
         var lease = TimeSpan.FromSeconds(2);
         var leading = await StoreAsync();
         await TeachScriptsAsync(leading);
         var silent = await Acquire(leading, Stand("leader", lease));
+        for (var dead = 0; dead < deadAhead; dead++)
+            await Admin.SortedSetAddAsync(Key("line"), $"dead-{dead:00}#x", -9);
         RedisStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
         var waiting = Enumerable.Range(0, 50).Select(i => Campaign(stores[i % 3], Stand($"node-{i:00}", lease))).ToArray();
-        await UntilWaiting(50);
+        await UntilWaiting(deadAhead + 50);
         // Whoever came first was told of another's coming late: all plan from one end.
         Assert.Equal(RenewAnswer.Renewed, await leading.RenewAsync(silent.Term, lease, Ending));
         await ForgetRequestsAsync();
@@ -73,27 +77,6 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         await AnsweredAsync(stores);
         Assert.InRange(await ScriptRequestsAsync() - stores.Length, 1, Rush);
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
-    }
-
-    [Fact]
-    public async Task Those_far_behind_in_the_line_do_not_rush_either_when_all_before_them_are_dead()
-    {
-        var lease = TimeSpan.FromSeconds(2);
-        var leading = await StoreAsync();
-        await TeachScriptsAsync(leading);
-        var silent = await Acquire(leading, Stand("leader", lease));
-        for (var dead = 0; dead < 12; dead++)
-            await Admin.SortedSetAddAsync(Key("line"), $"dead-{dead:00}#x", -9);
-        RedisStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
-        var waiting = Enumerable.Range(0, 50).Select(i => Campaign(stores[i % 3], Stand($"node-{i:00}", lease))).ToArray();
-        await UntilWaiting(62);
-        Assert.Equal(RenewAnswer.Renewed, await leading.RenewAsync(silent.Term, lease, Ending));
-        await ForgetRequestsAsync();
-
-        await (await Task.WhenAny(waiting).WaitAsync(Bound));
-
-        await AnsweredAsync(stores);
-        Assert.InRange(await ScriptRequestsAsync() - stores.Length, 1, Rush);
     }
 
     [Fact]

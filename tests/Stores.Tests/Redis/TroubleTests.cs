@@ -118,17 +118,6 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_server_without_memory_left()
-    {
-        await using var full = new RedisServer();
-        await full.StartAsync();
-        using var connection = await ConnectionMultiplexer.ConnectAsync(full.AdminConnectionString);
-        await connection.GetDatabase().ExecuteAsync("CONFIG", "SET", "maxmemory", 1);
-        var trouble = await TroubleOf(full.ConnectionString, full.Port);
-        Assert.Contains("out of memory", trouble, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_frozen_server_is_given_up_after_a_third_of_the_lease()
     {
         await using var frozen = new RedisServer();

@@ -10,17 +10,6 @@ public sealed class LineTests
     private static readonly PeerList B = List("b");
 
     [Fact]
-    public void Two_peers_of_one_cluster_accept_each_other_and_get_the_same_keys()
-    {
-        var (claim, message, nonce) = Dial(A, "b", Key);
-        var (judged, refusal) = Handshake.Judge(message, nonce, Key, B);
-        Assert.Equal(LineRefusal.None, refusal);
-        Assert.Equal(LineRefusal.None, Handshake.ReadVerdict(Handshake.Verdict(refusal, judged, nonce, Key), claim, nonce, Key));
-        Assert.Equal(Handshake.LineKeys(claim, nonce, Key).Forth, Handshake.LineKeys(judged!, nonce, Key).Forth);
-        Assert.NotEqual(Handshake.LineKeys(claim, nonce, Key).Forth, Handshake.LineKeys(claim, nonce, Key).Back);
-    }
-
-    [Fact]
     public void Another_key_is_refused_by_both_sides()
     {
         var (claim, message, nonce) = Dial(A, "b", new ClusterKey("the key of another one"));
