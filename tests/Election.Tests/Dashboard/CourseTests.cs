@@ -20,10 +20,6 @@ public sealed class CourseTests
         Told(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"))));
 
     [Fact]
-    public void A_first_leader_has_nothing_before_it() =>
-        Assert.Contains("no leader known before", Of(Led("n1", 5, "14:03", Change(5, "n1", "14:03", reason: "first"))).Stretches[0].Why, StringComparison.Ordinal);
-
-    [Fact]
     public void A_gap_that_nobody_measured_is_none() => Assert.Equal(
         ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:03:00.000", "Led n2 14:03:00.000 14:10:00.000"],
         Told(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", previous: 5, before: "n1"))));

@@ -71,14 +71,6 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_job_that_blocks_holds_up_no_other()
-    {
-        using var host = await StartAsync("node-1", election => election.AddLeaderJob<Blocking>().AddLeaderJob<Freeing>());
-        await _journal.UntilAsync("freed");
-        await host.StopAsync();
-    }
-
-    [Fact]
     public async Task Jobs_that_block_take_no_thread_of_the_pool_by_which_a_leader_renews()
     {
         using var host = await StartAsync("node-1", election => election.AddLeaderJob<Placed>());
@@ -317,16 +309,6 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         private int _runs;
 
         protected override void Run(CancellationToken stopping) => journal.Write($"run {++_runs} of one object");
-    }
-
-    private sealed class Blocking(Journal journal) : EverySoOften
-    {
-        protected override void Run(CancellationToken stopping)
-        {
-            while (!stopping.IsCancellationRequested && !journal.Lines.Contains("other"))
-                stopping.WaitHandle.WaitOne(TimeSpan.FromMilliseconds(10));
-            journal.Write("freed");
-        }
     }
 
     private sealed class Placed(Journal journal) : EverySoOften

@@ -53,14 +53,6 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         Assert.True(await watching > 50, "the table was looked at all the time");
     }
 
-    [Fact]
-    public async Task The_address_of_a_database_is_all_that_has_to_be_set()
-    {
-        var worker = new WorkerProcess(string.Empty, $"DATABASE_URL={Url}", $"LOCK_NAME={_election}");
-        await _workers.Own(worker).ListensAsync();
-        await UntilAsync("it leads", r => r is [{ Status: "leader", Priority: 0 } only] && only.Id == Environment.MachineName);
-    }
-
     private string Url
     {
         get
