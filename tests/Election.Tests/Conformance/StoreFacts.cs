@@ -72,6 +72,19 @@ public abstract class StoreFacts(string? election = null) : IAsyncLifetime
         return grant!;
     }
 
+    /// <summary>Renews a term; null while the store cannot tell.</summary>
+    protected async Task<RenewAnswer?> TryRenewAsync(IElectionStore store, Term term)
+    {
+        try
+        {
+            return await store.RenewAsync(term, LongLease, Ending);
+        }
+        catch (StoreUnavailableException)
+        {
+            return null;
+        }
+    }
+
     protected static Task Until(Func<Task<bool>> holds, string what) => Wait.UntilAsync(holds, what);
 
     protected static Task Until(Func<bool> holds, string what) => Wait.UntilAsync(holds, what);

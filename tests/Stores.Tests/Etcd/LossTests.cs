@@ -1,4 +1,3 @@
-using AspireElection.Stores.Etcd;
 using AspireElection.Stores.Tests.Servers;
 using Etcdserverpb;
 using Grpc.Net.Client;
@@ -37,7 +36,7 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         var grant = await Acquire(store, Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts)));
         own.Kill();
         await own.RestartAsync(keepData: true);
-        await Until(async () => await AnswerAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the server that is back");
+        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the server that is back");
         await Until(() => Volatile.Read(ref doubts) > 0, "the leader renews at once when the line is back");
     }
 
@@ -97,17 +96,5 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         }
 
         throw new InvalidOperationException("No member leads.");
-    }
-
-    private async Task<RenewAnswer?> AnswerAsync(EtcdStore store, Term term)
-    {
-        try
-        {
-            return await store.RenewAsync(term, TimeSpan.FromMinutes(1), Ending);
-        }
-        catch (StoreUnavailableException)
-        {
-            return null;
-        }
     }
 }

@@ -21,10 +21,10 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
         var next = await (await Task.WhenAny(waiting).WaitAsync(Bound));
 
         Assert.Equal("node-00", next.Term.Candidate.NodeId);
-        await AnswersOfAllAsync(stores);
+        await AnsweredAsync(stores);
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
         Assert.Equal(49, await WaitingAsync());
-        // Release and acquire, and the three that AnswersOfAllAsync sent.
+        // Release and acquire, and the three that AnsweredAsync sent.
         Assert.Equal(2 + 3, await ScriptRequestsAsync());
     }
 
@@ -84,13 +84,6 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
         Assert.Equal(0, await WaitingAsync());
         await store.HeartbeatAsync(new Member(Election, candidacy.Id, Role.Follower, 0, null, 0), Ending);
         Assert.Equal(1, await WaitingAsync());
-    }
-
-    /// <summary>Whatever a release made the waiters send is answered before this.</summary>
-    private async Task AnswersOfAllAsync(RedisStore[] stores)
-    {
-        foreach (var store in stores)
-            await store.RemoveStaleAsync(Election, TimeSpan.FromHours(1), Ending);
     }
 
     private async Task<int> ListenersAsync() =>

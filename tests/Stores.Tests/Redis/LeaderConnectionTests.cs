@@ -9,9 +9,7 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
     [Fact]
     public async Task A_grant_that_the_server_held_back_is_anchored_at_its_sending()
     {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        var admin = (await ConnectAsync(own.AdminConnectionString)).GetDatabase();
+        var (own, admin) = await AnotherServerAsync();
         var store = await StoreAsync(own.ConnectionString);
         await TeachScriptsAsync(store);
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");

@@ -1,4 +1,3 @@
-using AspireElection.Stores.Redis;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 
@@ -60,9 +59,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_grant_that_arrives_after_its_campaign_was_cancelled_is_given_back()
     {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        var admin = (await ConnectAsync(own.AdminConnectionString)).GetDatabase();
+        var (own, admin) = await AnotherServerAsync();
         var store = await StoreAsync(own.ConnectionString);
         await TeachScriptsAsync(store);
         using var giveUp = new CancellationTokenSource();
@@ -124,9 +121,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_server_out_of_memory_lets_its_leader_renew_and_hand_over_and_refuses_a_newcomer()
     {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        var admin = (await ConnectAsync(own.AdminConnectionString)).GetDatabase();
+        var (own, admin) = await AnotherServerAsync();
         var store = await StoreAsync(own.ConnectionString);
         await TeachScriptsAsync(store);
         var grant = await Acquire(store, Stand("node-1"));
@@ -143,26 +138,12 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_term_outlives_a_server_that_is_killed_and_started_again_with_its_data()
     {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        var admin = (await ConnectAsync(own.AdminConnectionString)).GetDatabase();
+        var (own, admin) = await AnotherServerAsync();
         await admin.ExecuteAsync("CONFIG", "SET", "appendfsync", "always");
         var store = await StoreAsync(own.ConnectionString + ",abortConnect=false");
         var grant = await Acquire(store, Stand("node-1"));
         own.Kill();
         await own.RestartAsync(keepData: true);
-        await Until(async () => await AnswerAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the new server");
-    }
-
-    private async Task<RenewAnswer?> AnswerAsync(RedisStore store, Term term)
-    {
-        try
-        {
-            return await store.RenewAsync(term, TimeSpan.FromMinutes(1), Ending);
-        }
-        catch (StoreUnavailableException)
-        {
-            return null;
-        }
+        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the new server");
     }
 }

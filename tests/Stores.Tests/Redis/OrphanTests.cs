@@ -11,9 +11,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_late_grant_of_an_abandoned_attempt_neither_leads_nor_ends_the_reclaimed_term()
     {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        var admin = (await ConnectAsync(own.AdminConnectionString)).GetDatabase();
+        var (own, admin) = await AnotherServerAsync();
         var store = await StoreAsync(own.ConnectionString);
         await TeachScriptsAsync(store);
         for (var round = 0; round < 5; round++)

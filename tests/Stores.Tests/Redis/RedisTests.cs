@@ -33,6 +33,14 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
         return connection;
     }
 
+    /// <summary>A server for this test alone, which it may leave unfit for others.</summary>
+    protected async Task<(RedisServer Server, IDatabase Admin)> AnotherServerAsync()
+    {
+        var another = Keep(new RedisServer());
+        await another.StartAsync();
+        return (another, (await ConnectAsync(another.AdminConnectionString)).GetDatabase());
+    }
+
     protected async Task<RedisStore> StoreAsync(string? connectionString = null) => Store(await ConnectAsync(connectionString));
 
     protected RedisStore Store(IConnectionMultiplexer connection) => Keep(new RedisStore(connection, Clock));
@@ -56,21 +64,22 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
         await store.ReleaseAsync(grant.Term, default);
     }
 
-    /// <summary>How many requests for a script clients have sent since <see cref="ForgetRequestsAsync"/>.</summary>
-    protected async Task<int> ScriptRequestsAsync()
+    /// <summary>Whatever the waiters have sent until now is answered before this; a request for each store.</summary>
+    protected async Task AnsweredAsync(RedisStore[] stores)
     {
-        var stats = (string)(await Admin.ExecuteAsync("INFO", "commandstats"))!;
-        return Regex.Matches(stats, "cmdstat_eval(?:sha)?:calls=(\\d+)")
-            .Sum(m => int.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture));
+        foreach (var store in stores)
+            await store.RemoveStaleAsync(Election, TimeSpan.FromHours(1), Ending);
     }
+
+    /// <summary>How many requests for a script clients have sent since <see cref="ForgetRequestsAsync"/>.</summary>
+    protected Task<int> ScriptRequestsAsync() => RequestsAsync("eval(?:sha)?");
 
     /// <summary>How often clients have sent a command since <see cref="ForgetRequestsAsync"/>.</summary>
     protected async Task<int> RequestsAsync(string command)
     {
         var stats = (string)(await Admin.ExecuteAsync("INFO", "commandstats"))!;
-        return Regex.Match(stats, $"cmdstat_{command}:calls=(\\d+)") is { Success: true } found
-            ? int.Parse(found.Groups[1].Value, CultureInfo.InvariantCulture)
-            : 0;
+        return Regex.Matches(stats, $"cmdstat_{command}:calls=(\\d+)")
+            .Sum(m => int.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture));
     }
 
     protected Task ForgetRequestsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");

@@ -82,9 +82,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task With_confirmation_every_replica_counts_and_one_that_was_not_told_of_as_well()
     {
-        await using var second = new RedisServer();
-        await second.StartAsync();
-        var admin = (await ConnectAsync(second.AdminConnectionString)).GetDatabase();
+        var (second, admin) = await AnotherServerAsync();
         await FollowAsync(admin);
         var two = await StoreAsync(confirmByReplicas: 2);
         var grant = await Acquire(two, Stand("node-1"));
@@ -171,9 +169,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_server_that_becomes_a_read_only_replica_leaves_renewals_unknown_and_goes_on_when_turned_back()
     {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        var admin = (await ConnectAsync(own.AdminConnectionString)).GetDatabase();
+        var (own, admin) = await AnotherServerAsync();
         var store = Store(await ConnectAsync(own.ConnectionString));
         var grant = await Acquire(store, Stand("node-1"));
         // Nobody is there for it to follow: it keeps its data and refuses writes.
@@ -254,20 +250,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     private async Task<bool> RenewsAsync(RedisStore store, Term term) =>
-        await AnswerAsync(store, term) == RenewAnswer.Renewed;
+        await TryRenewAsync(store, term) == RenewAnswer.Renewed;
 
     private async Task<bool> IsLostAsync(RedisStore store, Term term) =>
-        await AnswerAsync(store, term) == RenewAnswer.Lost;
-
-    private async Task<RenewAnswer?> AnswerAsync(RedisStore store, Term term)
-    {
-        try
-        {
-            return await store.RenewAsync(term, TimeSpan.FromMinutes(1), Ending);
-        }
-        catch (StoreUnavailableException)
-        {
-            return null;
-        }
-    }
+        await TryRenewAsync(store, term) == RenewAnswer.Lost;
 }

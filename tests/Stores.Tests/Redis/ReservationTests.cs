@@ -105,11 +105,4 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         await Until(async () => await Admin.PublishAsync(turn, "nothing") > 0, $"{node} listens");
         await Admin.SortedSetAddAsync(Key("line"), frozen, -priority);
     }
-
-    /// <summary>Whatever the waiters have sent until now is answered before this; a request for each store.</summary>
-    private async Task AnsweredAsync(RedisStore[] stores)
-    {
-        foreach (var store in stores)
-            await store.RemoveStaleAsync(Election, TimeSpan.FromHours(1), Ending);
-    }
 }

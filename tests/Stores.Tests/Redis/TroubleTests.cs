@@ -54,10 +54,8 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_server_with_as_many_clients_as_it_allows()
     {
-        await using var full = new RedisServer();
-        await full.StartAsync();
-        using var connection = await ConnectionMultiplexer.ConnectAsync(full.AdminConnectionString);
-        await connection.GetDatabase().ExecuteAsync("CONFIG", "SET", "maxclients", 1);
+        var (full, admin) = await AnotherServerAsync();
+        await admin.ExecuteAsync("CONFIG", "SET", "maxclients", 1);
         await IsToldAsync(full.ConnectionString + Patient, "maxclients", full.Port);
     }
 
@@ -107,11 +105,9 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_read_only_replica()
     {
-        await using var replica = new RedisServer();
-        await replica.StartAsync();
-        using var connection = await ConnectionMultiplexer.ConnectAsync(replica.AdminConnectionString);
-        await connection.GetDatabase().ExecuteAsync("CONFIG", "SET", "masterauth", Server.Password);
-        await connection.GetDatabase().ExecuteAsync("REPLICAOF", "127.0.0.1", Server.Port);
+        var (replica, admin) = await AnotherServerAsync();
+        await admin.ExecuteAsync("CONFIG", "SET", "masterauth", Server.Password);
+        await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", Server.Port);
         var trouble = await TroubleOf(replica.ConnectionString, replica.Port);
         Assert.Contains("READONLY", trouble, StringComparison.Ordinal);
         Assert.DoesNotContain(replica.Password, trouble, StringComparison.Ordinal);
