@@ -114,6 +114,23 @@ public sealed class AnnouncementsTests
     }
 
     [Fact]
+    public async Task Ten_thousand_that_do_not_read_hold_up_nobody()
+    {
+        const int Many = 10_000;
+        const int Beats = 20;
+        var announcements = new Announcements("jobs", capacity: 4);
+        var sleepers = Enumerable.Range(0, Many).Select(_ => announcements.Listen()).ToList();
+        using var reader = announcements.Listen();
+        for (var beat = 0; beat < Beats; beat++)
+            announcements.Beat(Someone);
+        Assert.Equal(Many + 1, announcements.LastHeartbeat!.Told);
+        Assert.All(sleepers, s => Assert.Equal(Beats - 4, s.Lost));
+        Assert.Equal(Beats - 3, Assert.IsType<Announcement.Heartbeat>(await FirstAsync(reader)).Number);
+        sleepers.ForEach(s => s.Dispose());
+        Assert.Equal(1, announcements.Listeners);
+    }
+
+    [Fact]
     public async Task Listeners_join_and_leave_while_announcements_flow()
     {
         var announcements = new Announcements("jobs", capacity: 8);
