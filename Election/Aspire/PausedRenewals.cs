@@ -8,16 +8,16 @@ namespace AspireElection.Resources;
 internal sealed record PausedRenewals(int Seconds, TimeSpan Lease)
 {
     private const double Leases = 1.5;
-    private static readonly TimeSpan s_default = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_longest = TimeSpan.FromMinutes(5); // as the workers allow
+    private static readonly TimeSpan Default = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5); // as the workers allow
 
     /// <param name="leaseDuration">LEASE_DURATION, which the workers inherit; where it is none they do not start, and nobody is paused.</param>
     public static PausedRenewals Of(string? leaseDuration)
     {
-        var lease = DurationText.Parse(leaseDuration ?? "") ?? s_default;
+        var lease = DurationText.Parse(leaseDuration ?? "") ?? Default;
         // etcd grants whole seconds, rounded up.
         var pause = Math.Ceiling(Math.Ceiling(lease.TotalSeconds) * Leases);
-        return new((int)Math.Min(pause, s_longest.TotalSeconds), lease);
+        return new((int)Math.Min(pause, Longest.TotalSeconds), lease);
     }
 
     public string Drill => $"pause?for={Seconds}s";

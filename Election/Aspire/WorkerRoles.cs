@@ -11,7 +11,7 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
     public const string Term = "election.term";
     public const string Leader = "leader";
 
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether Aspire has each replica running. Telling it of another one would make a resource that is none.</summary>
     private readonly ConcurrentDictionary<string, bool> _runs = new();
@@ -19,7 +19,7 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var watching = WatchAsync(stoppingToken);
-        using var timer = new PeriodicTimer(s_period, clock);
+        using var timer = new PeriodicTimer(Period, clock);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             if (_runs.Values.Contains(true))

@@ -13,7 +13,7 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
     /// <summary>Where a replica answers its AppHost.</summary>
     private const string Root = "/_election";
 
-    private static readonly HttpClient s_http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
     {
         Timeout = TimeSpan.FromSeconds(2),
         MaxResponseContentBufferSize = 1024 * 1024,
@@ -44,7 +44,7 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(address, Root));
         request.Headers.Add(DrillProof.ReadHeader, DrillProof.ReadCodeOf(token));
-        using var answer = await s_http.SendAsync(request, cancellationToken);
+        using var answer = await Http.SendAsync(request, cancellationToken);
         answer.EnsureSuccessStatusCode();
         return await answer.Content.ReadAsByteArrayAsync(cancellationToken);
     }
@@ -73,7 +73,7 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
         try
         {
             return await DrillProof.SendAsync(
-                s_http, address, Election, $"{Root}/{Election}/{drill}", $"{replica.NodeId}#{replica.InstanceId}", token, cancellationToken, Root) switch
+                Http, address, Election, $"{Root}/{Election}/{drill}", $"{replica.NodeId}#{replica.InstanceId}", token, cancellationToken, Root) switch
             {
                 HttpStatusCode.Accepted => null,
                 HttpStatusCode.Conflict => $"{replica.NodeId} does not lead",
@@ -87,7 +87,7 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"{replica.NodeId} did not answer within {s_http.Timeout.TotalSeconds:0} s; it may obey still";
+            return $"{replica.NodeId} did not answer within {Http.Timeout.TotalSeconds:0} s; it may obey still";
         }
     }
 

@@ -24,4 +24,7 @@ public static class FencingToken
     /// <returns>At least 1, where none of the three is below 0. That it is at most <see cref="Max"/> is not looked at.</returns>
     public static long Next(long stored, long seen, long microseconds) =>
         Math.Max(Math.Max(stored, seen) + 1, microseconds > LatestClock ? 0 : microseconds);
+
+    internal static long NextAt(long stored, long seen, DateTimeOffset now) =>
+        Next(stored, seen, (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 }

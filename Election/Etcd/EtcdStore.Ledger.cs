@@ -47,7 +47,7 @@ public sealed partial class EtcdStore
         var fenceKey = EtcdKeys.Fence(term.Election);
         var own = new Fence(term.Token, term.Candidate).ToString();
         // What a leader leaves as it ends is on its way beside the release, which may name the next term already.
-        var note = EtcdKeys.Ledger(term.Election) + ILedger.HandoverKey;
+        var note = EtcdKeys.Ledger(term.Election) + ILedger.HandOverKey;
         var isNote = target == note || target.StartsWith(note + "/", StringComparison.Ordinal);
         var seen = await _calls.DoAsync(Txn.Of(Txn.Get(fenceKey), Txn.Get(target)), cancellationToken);
         for (var round = 1; round <= MostRounds; round++)

@@ -36,7 +36,7 @@ public sealed partial class EtcdStore
         var answer = await _calls.DoAsync(
             Txn.Of([Txn.Put(key, record.ToJsonString()), Txn.GetAll(EtcdKeys.Members(self.Election)), .. SeatLook.Operations(self.Election, first: 1)]),
             cancellationToken);
-        News(self.Election).Hear(SeatLook.Of(answer, 2));
+        CacheOf(self.Election).Hear(SeatLook.Of(answer, 2));
         return HearMembers(self.Election, answer.KeysOf(1));
     }
 

@@ -19,7 +19,7 @@ public sealed partial class EtcdStore : IElectionStore
     private readonly TimeProvider _clock;
     private readonly EtcdCalls _calls;
     private readonly Observations _observations;
-    private readonly ConcurrentDictionary<string, SeatCache> _news = new();
+    private readonly ConcurrentDictionary<string, SeatCache> _caches = new();
     private readonly ConcurrentDictionary<Term, HeldSeat> _held = new();
     private readonly Lock _gate = new();
     private WatchStream? _terms;
@@ -48,7 +48,7 @@ public sealed partial class EtcdStore : IElectionStore
             throw new ArgumentException($"No endpoint is named; allowed: {EtcdOptions.Allowed}", nameof(options));
         _clock = clock;
         _calls = new EtcdCalls(options, clock, connect);
-        _observations = new Observations(Kind, seat => new EtcdSeatWatch(_calls, clock, News(seat.Election), Terms, seat));
+        _observations = new Observations(Kind, seat => new EtcdSeatWatch(_calls, clock, CacheOf(seat.Election), Terms, seat));
     }
 
     /// <inheritdoc/>
@@ -69,7 +69,7 @@ public sealed partial class EtcdStore : IElectionStore
                 ended.Dispose();
         }
 
-        var place = new EtcdPlaceInLine(_calls, _clock, News(candidacy.Election), candidacy);
+        var place = new EtcdPlaceInLine(_calls, _clock, CacheOf(candidacy.Election), candidacy);
         var grant = await LeaseWaiter.AcquireAsync(place, _clock, cancellationToken);
         _held[grant.Term] = place.Seat!;
         return grant;
@@ -119,7 +119,7 @@ public sealed partial class EtcdStore : IElectionStore
     /// <summary>How many a leader of this process knows behind it; -1 where nobody leads.</summary>
     internal int KnownBehind(string election) => _held.Values.FirstOrDefault(s => s.Term.Election == election)?.KnownBehind ?? -1;
 
-    private SeatCache News(string election) => _news.GetOrAdd(election, static (_, clock) => new SeatCache(clock), _clock);
+    private SeatCache CacheOf(string election) => _caches.GetOrAdd(election, static (_, clock) => new SeatCache(clock), _clock);
 
     /// <summary>The one watch of this process for the terms of all its elections.</summary>
     private WatchStream Terms()
@@ -134,13 +134,13 @@ public sealed partial class EtcdStore : IElectionStore
 
     private void Hear(WatchEvent told)
     {
-        if (_news.TryGetValue(told.Key.Key[EtcdKeys.Terms.Length..], out var news))
+        if (_caches.TryGetValue(told.Key.Key[EtcdKeys.Terms.Length..], out var news))
             news.Hear(told);
     }
 
     private void WakeAll()
     {
-        foreach (var news in _news.Values)
+        foreach (var news in _caches.Values)
             news.WakeAll();
     }
 }

@@ -56,7 +56,7 @@ public sealed class PostgresStore : IElectionStore
         _pool = new PooledStatements(_settings, schema, errors, clock);
         _membership = new PostgresMembership(_pool, standing);
         _ledger = new PostgresLedger(_pool);
-        _observation = new PostgresObservation(_settings, schema, errors, clock);
+        _observation = new PostgresObservation(() => new ListeningSession(_settings, schema, clock), errors, clock, ElectionThreads.OfProcess);
         _observers = new Observations(Kind, _observation.WatchOf);
         _seats = new PostgresSeats(new SeatServer(_settings, schema, _pool, _observation, standing, errors, clock), errors, clock, ElectionThreads.OfProcess);
     }

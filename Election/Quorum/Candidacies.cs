@@ -77,16 +77,13 @@ internal sealed class Candidacies(TimeProvider clock)
         return waiting.Bid ??= new Bid(candidacy.Priority, candidacy.LeaseDuration, Holder.Of(candidacy, now).ToBytes())
         {
             Name = candidacy.Id.NodeId,
-            AtLeast = FencingToken.Next(0, candidacy.HighestToken, (now - DateTimeOffset.UnixEpoch).Ticks / 10),
+            AtLeast = FencingToken.NextAt(0, candidacy.HighestToken, now),
         };
     }
 
     private static bool IsBetter(WaitingCandidacy one, WaitingCandidacy other)
     {
         var (a, b) = (one.Candidacy, other.Candidacy);
-        if (a.Priority != b.Priority)
-            return a.Priority > b.Priority;
-        var name = string.CompareOrdinal(a.Id.NodeId, b.Id.NodeId);
-        return name != 0 ? name < 0 : one.Arrival < other.Arrival;
+        return (Rank.Compare(a.Priority, a.Id.NodeId, b.Priority, b.Id.NodeId) ?? one.Arrival.CompareTo(other.Arrival)) < 0;
     }
 }

@@ -3,26 +3,6 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What one peer can ask another beside the protocol. The numbers go over lines.</summary>
-internal enum Question : byte
-{
-    /// <summary>Members: each tells the other all that it knows.</summary>
-    Members = 1,
-    Seat,
-    Knowledge,
-    Read,
-    Write,
-    MakeEligible,
-}
-
-/// <summary>What goes over a line, by its first byte.</summary>
-internal enum MessageKind : byte
-{
-    Protocol = 1,
-    Ask,
-    Answer,
-}
-
 /// <summary>Asks peers and waits for their answers, each for a bounded time.</summary>
 internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> send)
 {

@@ -12,7 +12,7 @@ public sealed partial class QuorumStore
     private const int LongestText = 256 * 1024;
 
     /// <summary>How long one call looks for a leader, or for a majority that knows enough.</summary>
-    private static readonly TimeSpan LedgerLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LedgerLimit = RequestBound.Longest;
 
     private static readonly TimeSpan LeaderLimit = TimeSpan.FromMilliseconds(500);
 

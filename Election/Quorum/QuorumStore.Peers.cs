@@ -12,7 +12,7 @@ public sealed partial class QuorumStore
     private const int MostQuestions = 512;
 
     /// <summary>Nobody waits longer for an answer.</summary>
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AnswerLimit = RequestBound.Longest;
 
     private int _answering;
 

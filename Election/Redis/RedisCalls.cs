@@ -31,32 +31,10 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// <param name="values">Its further arguments.</param>
     /// <param name="bound">How long to wait for the answer.</param>
     /// <param name="cancellationToken">Ends the wait, not the request.</param>
+    /// <param name="late">Is given an answer that arrives after the wait ended.</param>
     public ValueTask<RedisResult> SeatAsync(
-        RedisScript script,
-        string election,
-        string me,
-        RedisValue[] values,
-        TimeSpan bound,
-        CancellationToken cancellationToken) =>
-        SeatAsync(script, election, me, values, bound, null, cancellationToken);
-
-    /// <summary>The same; <paramref name="late"/> is given an answer that arrives after the wait ended.</summary>
-    public ValueTask<RedisResult> SeatAsync(
-        RedisScript script,
-        string election,
-        string me,
-        RedisValue[] values,
-        TimeSpan bound,
-        Action<RedisResult>? late,
-        CancellationToken cancellationToken) =>
-        AskAsync(
-            db => db.EvaluateAsync(
-                script,
-                RedisKeys.Seat(election),
-                [Prefixes(election, db.Database), me, .. values]),
-            bound,
-            late,
-            cancellationToken);
+        RedisScript script, string election, string me, RedisValue[] values, TimeSpan bound, CancellationToken cancellationToken, Action<RedisResult>? late = null) =>
+        AskAsync(db => db.EvaluateAsync(script, RedisKeys.Seat(election), [Prefixes(election, db.Database), me, .. values]), bound, late, cancellationToken);
 
     public ValueTask<T> AskAsync<T>(Func<IDatabase, Task<T>> request, CancellationToken cancellationToken) =>
         AskAsync(request, RequestBound.Longest, null, cancellationToken);
@@ -99,7 +77,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         RedisTrouble.OfConfirmation(connection, found, exception);
 
     /// <summary>Why a leader has no connection of its own.</summary>
-    public string LineTrouble(string found) => RedisTrouble.OfLine(connection, found);
+    public string LeaderConnectionTrouble(string found) => RedisTrouble.OfLeaderConnection(connection, found);
 
     /// <summary>Known once a server was reached; it stays what it is.</summary>
     private bool IsCluster

@@ -25,7 +25,7 @@ public sealed class RedisStore : IElectionStore
     private readonly Observations _observations;
     private readonly ReplicaConfirmation? _confirmation;
     private readonly HeldTerms _held = new();
-    private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisPlaceInLine> _standing = new();
+    private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisPlaceInLine> _places = new();
 
     /// <summary>Elections over an existing client, in its default database. It is not disposed with the store.</summary>
     public RedisStore(IConnectionMultiplexer connection)
@@ -90,18 +90,18 @@ public sealed class RedisStore : IElectionStore
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(candidacy);
-        var standing = new RedisPlaceInLine(_calls, _clock, _confirmation, candidacy);
-        var place = KeyValuePair.Create((candidacy.Election, candidacy.Id), standing);
-        _standing[place.Key] = standing;
+        var place = new RedisPlaceInLine(_calls, _clock, _confirmation, candidacy);
+        var entry = KeyValuePair.Create((candidacy.Election, candidacy.Id), place);
+        _places[entry.Key] = place;
         try
         {
-            var grant = await LeaseWaiter.AcquireAsync(standing, _clock, cancellationToken);
+            var grant = await LeaseWaiter.AcquireAsync(place, _clock, cancellationToken);
             _held.Add(grant.Term, candidacy, candidacy.ReplacesDisconnected ? new LeaderConnection(_calls, grant.Term, candidacy) : null);
             return grant;
         }
         finally
         {
-            _standing.TryRemove(place);
+            _places.TryRemove(entry);
         }
     }
 
@@ -149,7 +149,7 @@ public sealed class RedisStore : IElectionStore
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(self);
-        return _members.HeartbeatAsync(self, _standing.ContainsKey((self.Election, self.Id)), cancellationToken);
+        return _members.HeartbeatAsync(self, _places.ContainsKey((self.Election, self.Id)), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -195,8 +195,8 @@ public sealed class RedisStore : IElectionStore
         yield return _held;
         if (_confirmation is not null)
             yield return _confirmation;
-        foreach (var standing in _standing.Values)
-            yield return standing;
+        foreach (var place in _places.Values)
+            yield return place;
         foreach (var watch in _observations.Watches.OfType<IConnectionListener>())
             yield return watch;
     }

@@ -4,7 +4,7 @@ namespace AspireElection.AspNetCore.Orders;
 internal sealed class GivenNumbers(TimeProvider clock)
 {
     private const int Most = 256;
-    private static readonly TimeSpan s_lifetime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private readonly Queue<(string Number, long Until)> _given = new();
@@ -16,7 +16,7 @@ internal sealed class GivenNumbers(TimeProvider clock)
         lock (_gate)
         {
             Forget();
-            _given.Enqueue((number, clock.GetTimestamp() + (long)(s_lifetime.TotalSeconds * clock.TimestampFrequency)));
+            _given.Enqueue((number, clock.GetTimestamp() + (long)(Lifetime.TotalSeconds * clock.TimestampFrequency)));
             _open.Add(number);
         }
 

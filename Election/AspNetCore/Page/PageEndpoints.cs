@@ -10,17 +10,17 @@ namespace AspireElection.Dashboard;
 /// <summary>Where the page and what belongs to it is found.</summary>
 internal static class PageEndpoints
 {
-    private static readonly Assembly s_assembly = typeof(PageEndpoints).Assembly;
+    private static readonly Assembly OwnAssembly = typeof(PageEndpoints).Assembly;
 
-    private static readonly Dictionary<string, string> s_types = new() { [".css"] = "text/css", [".js"] = "text/javascript", [".svg"] = "image/svg+xml" };
+    private static readonly Dictionary<string, string> Types = new() { [".css"] = "text/css", [".js"] = "text/javascript", [".svg"] = "image/svg+xml" };
 
     public static RouteGroupBuilder MapPage(this IEndpointRouteBuilder app, string pattern, ElectionPage page)
     {
         var group = app.MapGroup(pattern);
         group.SecurePage();
         group.MapGet("/", Answer(http => ShowAsync(http, page)));
-        foreach (var asset in s_assembly.GetManifestResourceNames().Where(n => s_types.ContainsKey(Path.GetExtension(n))))
-            group.MapGet($"/{asset}", () => Results.Stream(s_assembly.GetManifestResourceStream(asset)!, s_types[Path.GetExtension(asset)]));
+        foreach (var asset in OwnAssembly.GetManifestResourceNames().Where(n => Types.ContainsKey(Path.GetExtension(n))))
+            group.MapGet($"/{asset}", () => Results.Stream(OwnAssembly.GetManifestResourceStream(asset)!, Types[Path.GetExtension(asset)]));
         group.MapLiveUpdates(page);
         group.MapIncidentExport(page);
         if (page.Get<PageSettings>().HasDrills)

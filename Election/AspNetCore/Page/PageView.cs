@@ -13,7 +13,7 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
 {
     private const int LongestEcho = 60;
 
-    private static readonly string[] s_moments =
+    private static readonly string[] Moments =
     [
         "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", "yyyy-MM-dd HH:mmK",
     ];
@@ -45,7 +45,7 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
     private static DateTimeOffset? Moment(string text) => DateTimeOffset.TryParseExact(
         // In a query a plus sign stands for a space.
         text.Length > 16 && text[^6] == ' ' ? $"{text[..^6]}+{text[^5..]}" : text,
-        s_moments, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var at) ? at : null;
+        Moments, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var at) ? at : null;
 
     private static string Shorten(string? text) => text is { Length: > LongestEcho } ? text[..LongestEcho] + "…" : text ?? "";
 }

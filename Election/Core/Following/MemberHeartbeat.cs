@@ -2,19 +2,14 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>Says that this node is here, hears who else is, and takes the silent off the list.</summary>
+/// <summary>Says that this node is here, and hears who else is.</summary>
 internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, with.Times.Slice)
 {
-    // A courtesy to readers of the list: a store that is away must not hold up the end of the process for it.
-    private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(1);
-
     /// <summary>Who follows has taken the seat by then; a heartbeat sent at once would take the processor from it.</summary>
     private static readonly TimeSpan AfterHandOver = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>By how much the times of stores are rounded, and more.</summary>
-    private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(5);
-
     private readonly LivingMembers _members = new(with.Clock);
+    private readonly MemberRemoval _removal = new(with);
     private (Role Role, int Priority, string? Address)? _said;
     private Completion _over;
     private long _next;
@@ -22,9 +17,6 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
     private volatile bool _sayNow;
     private volatile bool _stops;
     private long _compareAt = long.MaxValue;
-    private long _removeAt = long.MaxValue;
-    private long _removedAt = with.Clock.GetTimestamp();
-    private bool _wasTooSoon;
     private long _turnedAt = with.Clock.GetTimestamp();
     private long _roundTripTicks = -1;
 
@@ -46,7 +38,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
 
     private TimeProvider Clock => with.Clock;
 
-    private TimeSpan Period => Times.NodeTimeout / 3 < Times.Lease ? Times.NodeTimeout / 3 : Times.Lease;
+    private TimeSpan Period => Times.HeartbeatPeriod;
 
     /// <summary>Sends a heartbeat at once: this node has changed its role.</summary>
     public void Refresh()
@@ -103,8 +95,9 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         try
         {
             var me = with.Node.Self();
-            using var limit = new CancellationTokenSource(LeaveLimit, Clock);
-            await with.Store.LeaveAsync(me.Election, me.Id, limit.Token).Within(LeaveLimit, Clock);
+            // A courtesy to readers of the list: a store that is away must not hold up the end of the process for it.
+            using var limit = new CancellationTokenSource(RequestBound.Leaving, Clock);
+            await with.Store.LeaveAsync(me.Election, me.Id, limit.Token).Within(RequestBound.Leaving, Clock);
         }
         catch (Exception exception)
         {
@@ -118,7 +111,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         if (!_stops && IsDue(woken ? _next : _next - Slack))
             _next = await BeatAsync();
         if (!_stops)
-            return Math.Min(Math.Min(_next, Removes ? _removeAt : long.MaxValue), Interlocked.Read(ref _compareAt));
+            return Math.Min(Math.Min(_next, Removes ? _removal.DueAt : long.MaxValue), Interlocked.Read(ref _compareAt));
         _over.Set();
         return null;
     }
@@ -138,12 +131,10 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
             if (_stops)
                 return next;
             _sayNow = false;
-            var isDue = Clock.GetTimestamp() >= _removeAt;
-            // Until the list is heard: a store that is away must not make this loop try without a pause.
-            _removeAt = long.MaxValue;
+            var isDue = _removal.TakeDue();
             var said = with.Node.Self();
             var sent = Clock.GetTimestamp();
-            var members = await with.Store.HeartbeatAsync(said, beating.Token).Within(Bound, Clock, beating.Token);
+            var members = await with.Store.HeartbeatAsync(said, beating.Token).Within(Times.MembersBound, Clock, beating.Token);
             if (members is not RecalledMembers)
             {
                 Volatile.Write(ref _roundTripTicks, Clock.GetElapsedTime(sent).Ticks);
@@ -153,13 +144,11 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
             _said = WhatSays(said);
             _members.Hear(members, Period * 2);
             with.Node.MembersHeard();
-            // Once a node timeout in any case, for what no list shows.
-            var asks = Removes && (isDue || Clock.GetElapsedTime(_removedAt) >= Times.NodeTimeout);
-            var removed = asks ? await RemoveStaleAsync(said.Election, isDue, beating.Token) : 0;
+            var removed = Removes ? await _removal.RunAsync(isDue, _turnedAt, beating.Token) : 0;
             // This node's own list shows it at once, those of others with their next heartbeats.
             if (removed > 0)
                 return Clock.GetTimestamp();
-            _removeAt = NextRemoval(said.Id);
+            _removal.Plan(_members, said.Id);
             return next;
         }
         catch (OperationCanceledException) when (_stops)
@@ -180,7 +169,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
     /// <summary>Whether the next heartbeat is due, or has to be sent sooner for what it says.</summary>
     private bool IsDue(long next)
     {
-        if (_sayNow || Clock.GetTimestamp() >= (Removes ? Math.Min(next, _removeAt) : next))
+        if (_sayNow || Clock.GetTimestamp() >= (Removes ? Math.Min(next, _removal.DueAt) : next))
             return true;
         var compareAt = Interlocked.Read(ref _compareAt);
         if (Clock.GetTimestamp() < compareAt)
@@ -220,36 +209,4 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
 
     /// <summary>Who was killed could not leave. One node is enough to notice: the leader.</summary>
     private bool Removes => _said?.Role == Role.Leader;
-
-    private async Task<int> RemoveStaleAsync(string election, bool isDue, CancellationToken stopping)
-    {
-        // From the beginning of this heartbeat: the next one comes a period after that, and is to do both.
-        (_removedAt, _wasTooSoon) = (_turnedAt, isDue);
-        var removed = await with.Store.RemoveStaleAsync(election, Times.NodeTimeout, stopping).Within(Bound, Clock, stopping);
-        _wasTooSoon &= removed == 0;
-        return removed;
-    }
-
-    /// <summary>
-    /// When the first of the others will have been silent for the node timeout: by the times of the store, or by this node's own
-    /// clock where that is sooner, because those may be of as many clocks as there are members. The store itself decides who is
-    /// removed; where it found nobody yet, it is asked again a period later.
-    /// </summary>
-    private long NextRemoval(CandidateId self)
-    {
-        var (now, at) = (Clock.GetTimestamp(), long.MaxValue);
-        var heardAt = Members.FirstOrDefault(m => m.Id == self)?.LastHeartbeat;
-        foreach (var (member, movedAt) in _members.Heard)
-        {
-            if (member.Id == self)
-                continue;
-            var known = now - movedAt;
-            var silence = heardAt is { } own ? Math.Max((own - member.LastHeartbeat).ToTicksOf(Clock), known) : known;
-            at = Math.Min(at, now + (Times.NodeTimeout + Rounding).ToTicksOf(Clock) - silence);
-        }
-
-        return _wasTooSoon ? Math.Max(at, _removedAt + (Period - Rounding).ToTicksOf(Clock)) : at;
-    }
-
-    private TimeSpan Bound => Times.Lease < TimeSpan.FromSeconds(1) ? TimeSpan.FromSeconds(1) : Times.Lease;
 }

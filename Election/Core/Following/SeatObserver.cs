@@ -8,8 +8,8 @@ internal sealed class SeatObserver(ElectionContext with)
 {
     private readonly RetryPause _pause = new(with);
     private Sighting? _last;
-    private Sighting? _known;
-    private Sighting[] _seen = [];
+    private Sighting? _lastHeld;
+    private Sighting[] _known = [];
     private long? _freeSince;
     private readonly LastLeader _lastLeader = new(with);
     private Leader? _former;
@@ -25,7 +25,7 @@ internal sealed class SeatObserver(ElectionContext with)
     public Sighting? Last => Volatile.Read(ref _last);
 
     /// <summary>The last term that was seen and not shown to be released; a store that lost its data does not unmake it.</summary>
-    public Sighting? Known => Volatile.Read(ref _known);
+    public Sighting? LastHeld => Volatile.Read(ref _lastHeld);
 
     /// <summary>
     /// Another that leads; null when the seat is free or its holder has been silent for a lease beyond its end. Never this
@@ -48,7 +48,7 @@ internal sealed class SeatObserver(ElectionContext with)
     }
 
     /// <summary>The terms of others that were seen, released ones among them.</summary>
-    public IReadOnlyList<Sighting> Seen => Volatile.Read(ref _seen);
+    public IReadOnlyList<Sighting> KnownTerms => Volatile.Read(ref _known);
 
     public long HighestTerm => Interlocked.Read(ref _highestTerm);
 
@@ -110,8 +110,8 @@ internal sealed class SeatObserver(ElectionContext with)
             _lastLeader.Ended(term, endedAt);
             if (_own?.Term == term)
                 (_gave, _gaveUntil, _own) = (_own, Clock.After(Times.Lease), null);
-            if (_known?.Leader?.Term <= term)
-                Volatile.Write(ref _known, null);
+            if (_lastHeld?.Leader?.Term <= term)
+                Volatile.Write(ref _lastHeld, null);
             if (_last?.Leader?.Term != term)
                 return;
             _freeSince = Clock.GetTimestamp();
@@ -179,9 +179,9 @@ internal sealed class SeatObserver(ElectionContext with)
                     return;
                 // A cut or a stop of this process ends what it knows of a term, and not the term: heard of again it is no second leader.
                 news = before?.Term == leader.Term ? SeatChange.Same : leader.IsSameTerm(_former) ? SeatChange.LeaderAgain : SeatChange.NewLeader;
-                Volatile.Write(ref _known, sighting);
+                Volatile.Write(ref _lastHeld, sighting);
                 if (!IsSelf(leader))
-                    SeenTerms.Add(ref _seen, sighting);
+                    SeenTerms.Add(ref _known, sighting);
                 _former = leader;
                 // In a seat that it was granted while nobody waited for the answer any more, this node was never at work.
                 if (_own is not null || !IsSelf(leader))
@@ -204,7 +204,7 @@ internal sealed class SeatObserver(ElectionContext with)
             {
                 _lastLeader.Left(sighting.Released);
                 if (sighting.Released)
-                    Volatile.Write(ref _known, null);
+                    Volatile.Write(ref _lastHeld, null);
                 if (before is null && _last is not null)
                     return;
                 news = SeatChange.Free;

@@ -12,11 +12,14 @@ internal static class SeenTerms
     /// <summary>Adds a term, or its new end. Safe for use by several threads.</summary>
     /// <param name="seen">Replaced as a whole.</param>
     /// <param name="held">A seat that is held.</param>
-    public static void Add(ref Sighting[] seen, Sighting held)
+    /// <param name="mayBeOld">Whether a renewal may have been heard of after it: then the later end stays.</param>
+    public static void Add(ref Sighting[] seen, Sighting held, bool mayBeOld = false)
     {
         while (true)
         {
             var before = Volatile.Read(ref seen);
+            if (mayBeOld && before.Any(s => s.Leader!.IsSameTerm(held.Leader) && s.EndsAt >= held.EndsAt))
+                return;
             Sighting[] after = [.. before.Where(s => !s.Leader!.IsSameTerm(held.Leader)), held];
             if (after.Length > Most)
                 after = [.. after.Except([after.MinBy(s => s.EndsAt)!])];

@@ -42,8 +42,8 @@ internal sealed class TermRecording(
                 return;
             var firstJob = await _jobs.Task;
             // What the leader before has left may have come while the jobs were begun.
-            if (facts.Seen.Previous is { } previous && (facts.HandoverNote?.Term != previous.Term || facts.HandoverNote.DrainMs is null))
-                facts = facts with { HandoverNote = await ReadNoteAsync() };
+            if (facts.Seen.Previous is { } previous && (facts.HandOverNote?.Term != previous.Term || facts.HandOverNote.DrainMs is null))
+                facts = facts with { HandOverNote = await ReadNoteAsync() };
             await AppendAsync(facts with { FirstJob = firstJob });
         }
         catch (StaleTermException)
@@ -70,8 +70,8 @@ internal sealed class TermRecording(
         return new TransitionFacts(held.Term, held.Since, times.Lease, held.Succession, note, logged, null);
     }
 
-    private async Task<HandoverNote?> ReadNoteAsync() =>
-        HandoverNote.Newest(await AskAsync(t => ledger.ReadAsync(held.Term.Election, HandoverNote.Key, t)));
+    private async Task<HandOverNote?> ReadNoteAsync() =>
+        HandOverNote.Newest(await AskAsync(t => ledger.ReadAsync(held.Term.Election, HandOverNote.Key, t)));
 
     private Task<bool> AppendAsync(TransitionFacts facts) => AskAsync(async t =>
     {
@@ -120,7 +120,7 @@ internal sealed class TermRecording(
             if (_ended || held.EndedBecause is not null)
                 return;
             _told = (clock.GetUtcNow(), clock.GetTimestamp());
-            _ = threads.Start(() => SayAsync(HandoverNote.Key, held.ToldToStopBecause, null));
+            _ = threads.Start(() => SayAsync(HandOverNote.Key, held.ToldToStopBecause, null));
         }
     }
 
@@ -131,11 +131,11 @@ internal sealed class TermRecording(
         {
             _ended = true;
             double? drained = _told is { } told ? clock.GetElapsedTime(told.Timestamp).TotalMilliseconds : null;
-            _ = threads.Start(() => SayAsync(HandoverNote.EndKey, held.EndedBecause, drained));
+            _ = threads.Start(() => SayAsync(HandOverNote.EndKey, held.EndedBecause, drained));
         }
     }
 
-    private HandoverNote NoteFor(LossReason? reason, double? drained) => new(
+    private HandOverNote NoteFor(LossReason? reason, double? drained) => new(
         held.Token, held.Term.Candidate.NodeId, (reason ?? LossReason.Lost).ToString().ToLowerInvariant(), _told?.At ?? held.EndedAt ?? clock.GetUtcNow(), drained);
 
     private async Task SayAsync(string key, LossReason? reason, double? drained)

@@ -42,7 +42,7 @@ public sealed partial class Candidate
                     left = Patience;
                 else if (left == 0 && known.Schedule.Version is not null)
                     Priority = int.MaxValue;
-                await Task.Delay(Times.RetryPeriod < s_jobPeriod ? Times.RetryPeriod : s_jobPeriod, Clock, end.Token);
+                await Task.Delay(Times.RetryPeriod < JobPeriod ? Times.RetryPeriod : JobPeriod, Clock, end.Token);
             }
         }
         finally
@@ -51,7 +51,7 @@ public sealed partial class Candidate
         }
     }
 
-    private static readonly TimeSpan s_jobPeriod = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan JobPeriod = TimeSpan.FromMilliseconds(250);
 
     /// <summary>So many looks at a job that does not run: a leader that knows it would have begun.</summary>
     private const int Patience = 8;

@@ -1,4 +1,3 @@
-
 namespace AspireElection;
 
 /// <summary>
@@ -89,14 +88,13 @@ internal sealed class Campaign
     private Candidacy Present()
     {
         var candidacy = _with.Node.Stand();
-        // What the last one was told beside a watch that was broken.
-        candidacy.Remember(_candidacy?.KnownTerms ?? []);
-        Volatile.Write(ref _candidacy, candidacy);
+        var before = Interlocked.Exchange(ref _candidacy, candidacy);
         // After it can be told itself, so that nothing is missed in between.
         candidacy.SawToken(_observer.HighestTerm);
-        candidacy.Remember(_observer.Seen);
-        if (_observer.Known is { } known)
-            candidacy.Saw(known);
+        if (_observer.LastHeld is { } held)
+            candidacy.Saw(held);
+        // The last one may have heard of renewals beside a watch that was broken.
+        candidacy.Remember([.. _observer.KnownTerms, .. before?.KnownTerms ?? []]);
         return candidacy;
     }
 }

@@ -218,9 +218,7 @@ internal sealed class LeaderLoop : IClockWatcher
         try
         {
             // A process that ends has less time: with a store that hangs the seat is lost with its lease either way.
-            var atMost = ResignReason == LossReason.Stopped && Times.Lease > LongestStop ? LongestStop : Times.Lease;
-            using var limit = new CancellationTokenSource(atMost, Clock);
-            await _with.Store.ReleaseAsync(Leadership.Term, limit.Token).Within(atMost, Clock);
+            await ReleaseWithinAsync(ResignReason == LossReason.Stopped && Times.Lease > LongestStop ? LongestStop : Times.Lease);
             _with.Health.Reached();
         }
         catch (Exception exception)
@@ -238,14 +236,18 @@ internal sealed class LeaderLoop : IClockWatcher
     {
         try
         {
-            var atMost = Times.RetryPeriod < LongestStop ? Times.RetryPeriod : LongestStop;
-            using var limit = new CancellationTokenSource(atMost, Clock);
-            await _with.Store.ReleaseAsync(Leadership.Term, limit.Token).Within(atMost, Clock);
+            await ReleaseWithinAsync(Times.RetryPeriod < LongestStop ? Times.RetryPeriod : LongestStop);
         }
         catch (Exception exception)
         {
             _with.Health.Failed(exception);
         }
+    }
+
+    private async Task ReleaseWithinAsync(TimeSpan atMost)
+    {
+        using var limit = new CancellationTokenSource(atMost, Clock);
+        await _with.Store.ReleaseAsync(Leadership.Term, limit.Token).Within(atMost, Clock);
     }
 
     private Task StartWork(IReadOnlyList<Func<Leadership, Task>> whileLeading) => _with.Threads.Start(() => RunWorkAsync(whileLeading));

@@ -20,6 +20,11 @@ internal sealed record LeadershipTimes(
     /// <summary>By how much a renewal or a heartbeat may be early, to go with those of other elections.</summary>
     public TimeSpan Slack => RenewPeriod / 4;
 
+    public TimeSpan HeartbeatPeriod => Shorter(NodeTimeout / 3, Lease);
+
+    /// <summary>How long an answer about the members is waited for.</summary>
+    public TimeSpan MembersBound => Lease < TimeSpan.FromSeconds(1) ? TimeSpan.FromSeconds(1) : Lease;
+
     /// <summary>Thousands of elections of a process have the same: they share one.</summary>
     public static LeadershipTimes From(ElectionOptions options)
     {

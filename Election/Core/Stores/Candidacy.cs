@@ -104,7 +104,7 @@ public sealed class Candidacy
     internal void Remember(IReadOnlyList<Sighting> known)
     {
         foreach (var term in known)
-            SeenTerms.Add(ref _known, term);
+            SeenTerms.Add(ref _known, term, mayBeOld: true);
     }
 
     /// <summary>

@@ -18,7 +18,7 @@ namespace AspireElection;
 public interface ILedger
 {
     /// <summary>Where a leader leaves a note for its successor.</summary>
-    internal const string HandoverKey = "handover";
+    internal const string HandOverKey = "handover";
 
     /// <summary>Everything written under the election whose key starts with <paramref name="prefix"/>.</summary>
     /// <param name="election">The election's name.</param>

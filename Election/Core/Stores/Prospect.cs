@@ -11,7 +11,7 @@ namespace AspireElection;
 internal readonly record struct Prospect(
     long FreeAt, long LostUntil = long.MinValue, int Ahead = 0, TimeSpan Slot = default, long LookAgainAt = long.MaxValue)
 {
-    private static readonly TimeSpan s_longestTurn = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(250);
 
     public static Prospect Now => new(long.MinValue);
 
@@ -19,7 +19,7 @@ internal readonly record struct Prospect(
     public static Prospect NotYet(long lookAgainAt) => new(long.MaxValue, LookAgainAt: lookAgainAt);
 
     /// <summary>For how long a released seat is reserved for its successor: what one that hangs costs the others.</summary>
-    public static TimeSpan TurnOf(TimeSpan lease) => lease / 4 < s_longestTurn ? lease / 4 : s_longestTurn;
+    public static TimeSpan TurnOf(TimeSpan lease) => lease / 4 < LongestTurn ? lease / 4 : LongestTurn;
 
     public long DueAt(TimeProvider clock) => Math.Max(FreeAt, LostUntil) + (Ahead * Slot).ToTicksOf(clock);
 }

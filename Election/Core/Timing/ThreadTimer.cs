@@ -8,7 +8,7 @@ namespace AspireElection.Timing;
 /// <param name="callback">Must neither block nor throw.</param>
 internal sealed class ThreadTimer(TimeProvider clock, Action callback) : ITimer
 {
-    private static readonly TimeSpan s_longestSleep = TimeSpan.FromDays(1);
+    private static readonly TimeSpan LongestSleep = TimeSpan.FromDays(1);
 
     private readonly object _gate = new();
     private long _dueAt = long.MaxValue;
@@ -47,7 +47,7 @@ internal sealed class ThreadTimer(TimeProvider clock, Action callback) : ITimer
             lock (_gate)
             {
                 while (clock.Until(_dueAt) is var left && left > TimeSpan.Zero)
-                    Monitor.Wait(_gate, left < s_longestSleep ? left.ForTimer() : s_longestSleep);
+                    Monitor.Wait(_gate, left < LongestSleep ? left.ForTimer() : LongestSleep);
                 _dueAt = long.MaxValue;
             }
 

@@ -14,7 +14,7 @@ internal sealed record Answer<T>(T Content, long SentAt, EtcdLine Line);
 /// <summary>Requests, each bounded in time; the next member is asked where one fails.</summary>
 internal sealed class EtcdCalls : IDisposable
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly EtcdOptions _options;
     private readonly TimeProvider _clock;
@@ -73,7 +73,7 @@ internal sealed class EtcdCalls : IDisposable
             var line = only ?? Volatile.Read(ref _line);
             var begun = _clock.GetTimestamp();
             var left = _clock.Until(end);
-            using var limit = new CancellationTokenSource(left < s_pause ? s_pause : left < share ? left : share, _clock);
+            using var limit = new CancellationTokenSource(left < Pause ? Pause : left < share ? left : share, _clock);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
             Exception trouble;
             bool wasLeft;
@@ -100,10 +100,10 @@ internal sealed class EtcdCalls : IDisposable
 
             var everyone = attempt >= _options.Endpoints.Count;
             var mayRepeat = repeatable && only is null && EtcdTrouble.IsOfMember(trouble) && (!everyone || wasLeft || EtcdTrouble.MayPass(trouble));
-            if (!mayRepeat || _isDisposed || _clock.Until(end) <= s_pause)
+            if (!mayRepeat || _isDisposed || _clock.Until(end) <= Pause)
                 throw EtcdTrouble.Of(_options, trouble, bound);
             if (everyone)
-                await PauseAsync(s_pause);
+                await PauseAsync(Pause);
         }
     }
 
@@ -171,7 +171,8 @@ internal sealed class EtcdCalls : IDisposable
     {
         try
         {
-            await DoAsync(Txn.Of(Txn.Get(EtcdKeys.Terms)), CancellationToken.None, TimeSpan.FromSeconds(1), repeatable: false);
+            // As patient as any request: to give up leaves the member, and cuts the renewals that a slow one is about to answer.
+            await DoAsync(Txn.Of(Txn.Get(EtcdKeys.Terms)), CancellationToken.None, repeatable: false);
             return true;
         }
         catch (StoreUnavailableException trouble)

@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Etcd;
 /// <param name="answers">Asks once.</param>
 internal sealed class Outage(TimeProvider clock, Func<Task<bool>> answers)
 {
-    private static readonly TimeSpan s_between = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
     private readonly HashSet<Wake> _pausing = [];
@@ -36,7 +36,7 @@ internal sealed class Outage(TimeProvider clock, Func<Task<bool>> answers)
     private async Task AskAsync()
     {
         do
-            await Task.Delay(s_between, clock);
+            await Task.Delay(Between, clock);
         while (!await answers() && IsAwaited());
         lock (_gate)
         {

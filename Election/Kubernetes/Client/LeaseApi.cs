@@ -14,7 +14,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// </remarks>
 internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider clock)
 {
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The server ends a watch by itself after some minutes, at a time of its own; so many are asked for to be sure of it.</summary>
     private const int WatchSeconds = 600;
@@ -82,7 +82,7 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            for (var pause = s_firstPause; ; pause *= 2)
+            for (var pause = FirstPause; ; pause *= 2)
             {
                 try
                 {

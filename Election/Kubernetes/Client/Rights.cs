@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// <summary>Whether this node may do all that an election needs, asked once: a right that is missing would else show only when it is first needed.</summary>
 internal sealed class Rights(IKubernetes client, string space, TimeProvider clock)
 {
-    private static readonly string[] s_verbs = ["create", "list", "watch", "patch"];
+    private static readonly string[] Verbs = ["create", "list", "watch", "patch"];
 
     private volatile bool _areKnown;
 
@@ -20,8 +20,8 @@ internal sealed class Rights(IKubernetes client, string space, TimeProvider cloc
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            var allowed = await Task.WhenAll(s_verbs.Select(verb => MayAsync(verb, either.Token)));
-            string[] missing = [.. s_verbs.Where((_, verb) => !allowed[verb])];
+            var allowed = await Task.WhenAll(Verbs.Select(verb => MayAsync(verb, either.Token)));
+            string[] missing = [.. Verbs.Where((_, verb) => !allowed[verb])];
             if (missing.Length > 0)
             {
                 throw new StoreUnavailableException(

@@ -12,9 +12,9 @@ namespace AspireElection.Stores.Kubernetes;
 internal sealed class SeatCache(LeaseApi api, string name)
 {
     /// <summary>A seat that nobody holds has no news to miss but a new leader.</summary>
-    private static readonly TimeSpan s_quietWhenFree = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan QuietWhenFree = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
 
@@ -124,7 +124,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         StoreUnavailableException? trouble = null;
         try
         {
-            for (var pause = s_firstPause; ;)
+            for (var pause = FirstPause; ;)
             {
                 SetCurrent(watching, false);
                 var (_, version) = await AskAsync(RequestBound.Longest, watching.Token);
@@ -133,7 +133,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
                 await FollowAsync(version, watching.Token);
                 // One that ends again and again at once would keep the server busy. Nothing is heard meanwhile, so it is a small part of the lease.
                 var longest = RequestBound.Of(Newest!.Duration) / 2;
-                pause = Clock.GetElapsedTime(begun) > longest ? s_firstPause : pause * 2 < longest ? pause * 2 : longest;
+                pause = Clock.GetElapsedTime(begun) > longest ? FirstPause : pause * 2 < longest ? pause * 2 : longest;
                 await Task.Delay(pause, Clock, watching.Token);
             }
         }
@@ -203,5 +203,5 @@ internal sealed class SeatCache(LeaseApi api, string name)
     }
 
     /// <summary>A living leader has renewed once or twice within this time.</summary>
-    private TimeSpan Quiet => (Newest is { IsHeld: true } held ? held.Duration * 0.75 : s_quietWhenFree).ForTimer();
+    private TimeSpan Quiet => (Newest is { IsHeld: true } held ? held.Duration * 0.75 : QuietWhenFree).ForTimer();
 }

@@ -47,7 +47,7 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
             OR (f.token, f.node_id, f.incarnation) = (excluded.token, excluded.node_id, excluded.incarnation)
         """;
 
-    private static readonly ConditionalWeakTable<NpgsqlDataSource, object> s_withFence = [];
+    private static readonly ConditionalWeakTable<NpgsqlDataSource, object> WithFence = [];
 
     private readonly NpgsqlTransaction _transaction;
 
@@ -78,12 +78,12 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         var connection = await dataSource.OpenConnectionAsync(cancellationToken);
         try
         {
-            if (!s_withFence.TryGetValue(dataSource, out _))
+            if (!WithFence.TryGetValue(dataSource, out _))
             {
                 // Looks first: a role that may only write, into tables that are there, cannot even ask for IF NOT EXISTS.
                 if (await connection.RunAsync([new("SELECT to_regclass('election_fence') IS NULL")], cancellationToken) is true)
                     await connection.RunAsync([new(Guard), new(Create)], cancellationToken);
-                s_withFence.AddOrUpdate(dataSource, dataSource);
+                WithFence.AddOrUpdate(dataSource, dataSource);
             }
 
             for (var repeated = 0; ; repeated++)
@@ -109,7 +109,7 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         catch (Exception exception)
         {
             if (exception is PostgresException { SqlState: PostgresErrorCodes.UndefinedTable })
-                s_withFence.Remove(dataSource);
+                WithFence.Remove(dataSource);
             await connection.DisposeAsync();
             throw;
         }

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
-using System.Data;
 using AspireElection.Timing;
-using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
@@ -9,20 +7,10 @@ namespace AspireElection.Stores.Postgres;
 /// One listening session for all observers of a store. Changes of a seat are told by NOTIFY; behind it is a poll,
 /// which sees a leader whose session ended without a successor.
 /// </summary>
-internal sealed class PostgresObservation(ConnectionSettings settings, PostgresSchema schema, PostgresErrors errors, TimeProvider clock) : IAsyncDisposable
+internal sealed class PostgresObservation(Func<IListeningSession> newSession, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
 {
-    /// <summary>Tells all observers to look at the seats of these elections.</summary>
-    public const string Tell = $"SELECT count(pg_notify('{Channel}', e)::text) FROM unnest($1::text[]) AS e";
-
-    /// <summary>Tells all who wait for these seats that they are free, where nothing else wakes them.</summary>
-    public const string TellFree = $"SELECT count(pg_notify('{FreeChannel}', e)::text) FROM unnest($1::text[]) AS e";
-
-    private const string Channel = "aspire_election";
-    private const string FreeChannel = "aspire_election_free";
-
     private static readonly TimeSpan LongestPoll = WaitStatement.Longest;
     private static readonly TimeSpan ShortestPoll = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Answer = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, Watch> _watches = new(StringComparer.Ordinal);
@@ -31,19 +19,6 @@ internal sealed class PostgresObservation(ConnectionSettings settings, PostgresS
     private readonly CancellationTokenSource _closing = new();
     private Action<string>? _free;
     private Task? _listening;
-
-    /// <summary>Sends <see cref="Tell"/> or <see cref="TellFree"/>.</summary>
-    public static async Task TellAsync(NpgsqlConnection connection, string how, IEnumerable<string> elections, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await connection.RunAsync([Sql.Of(how, elections.Column(e => e))], cancellationToken);
-        }
-        catch (PostgresException) when (connection.State == ConnectionState.Open)
-        {
-            // As when the queue is full. Who is not told looks by itself, a little later.
-        }
-    }
 
     public ISeatWatch WatchOf(ObservedSeat seat) => new Watch(this, seat);
 
@@ -73,7 +48,7 @@ internal sealed class PostgresObservation(ConnectionSettings settings, PostgresS
         lock (_gate)
         {
             change();
-            _listening ??= Apart.Start(() => Task.Run(ListenAsync));
+            _listening ??= Apart.Start(() => threads.Start(ListenAsync));
         }
     }
 
@@ -82,18 +57,15 @@ internal sealed class PostgresObservation(ConnectionSettings settings, PostgresS
         var closing = _closing.Token;
         try
         {
-            await using var connection = await settings.OpenAsync(LongestPoll, Answer, closing);
-            await schema.EnsureAsync(connection, closing);
-            connection.Notification += (_, told) => (told.Channel == Channel ? Ask : _free)?.Invoke(told.Payload);
-            await connection.RunAsync(
-                [new($"SET application_name = '{SessionSettings.Name} observer'"), new("SET idle_session_timeout = 0"), new($"LISTEN {Channel}"), new($"LISTEN {FreeChannel}")], closing);
+            await using var session = newSession();
+            await session.OpenAsync(Ask, election => _free?.Invoke(election), closing);
             var pollAt = long.MaxValue;
             while (Wanted(ref pollAt) is { } elections)
             {
                 closing.ThrowIfCancellationRequested();
                 if (elections.Count > 0)
-                    pollAt = Math.Min(pollAt, clock.After(await LookAsync(connection, elections)));
-                else if (await connection.IdleAsync(_wake, pollAt) is { } end)
+                    pollAt = Math.Min(pollAt, clock.After(See(await session.LookAsync(elections, closing))));
+                else if (await session.IdleAsync(_wake, pollAt) is { } end)
                     throw end;
             }
         }
@@ -134,9 +106,8 @@ internal sealed class PostgresObservation(ConnectionSettings settings, PostgresS
     }
 
     /// <summary>Tells the observers, and answers how soon to look again.</summary>
-    private async Task<TimeSpan> LookAsync(NpgsqlConnection connection, List<string> elections)
+    private TimeSpan See(List<SeenSeat> seats)
     {
-        var seats = await connection.QueryAsync([SeatQuery.Of(elections)], row => SeatQuery.Read(row, clock), _closing.Token);
         foreach (var seen in seats)
             _watches.GetValueOrDefault(seen.Election)?.See(seen.Sighting);
         return TimeSpan.FromTicks(Math.Clamp(seats.Min(s => s.Lease / 2 ?? LongestPoll).Ticks, ShortestPoll.Ticks, LongestPoll.Ticks));

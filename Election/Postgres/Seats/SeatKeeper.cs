@@ -21,7 +21,7 @@ internal sealed class SeatKeeper : IAsyncDisposable
     private readonly ConcurrentQueue<Action> _posted = new();
     private readonly CancellationTokenSource _closing = new();
     private readonly Wake _wake;
-    private readonly SeatNews _news;
+    private readonly SeatOutbox _outbox;
     private readonly SeatLines _lines;
     private readonly SeatTurns _turns;
     private readonly HolderWatches _watches;
@@ -36,9 +36,9 @@ internal sealed class SeatKeeper : IAsyncDisposable
         // A killed leader's successor is served by the thread that heard of the end.
         _wake = new Wake(clock, TimeSpan.FromSeconds(1), onTheSpot: true);
         Held = new HeldSeats(clock, _wake.Set);
-        _news = new SeatNews(clock);
-        _lines = new SeatLines(Held, _news, clock);
-        _turns = new SeatTurns(_lines, Held, _news, errors, clock);
+        _outbox = new SeatOutbox(clock);
+        _lines = new SeatLines(Held, _outbox, clock);
+        _turns = new SeatTurns(_lines, Held, _outbox, errors, clock);
         _watches = new HolderWatches(this, _lines);
         _loop = Apart.Start(RunAsync);
     }
@@ -131,8 +131,8 @@ internal sealed class SeatKeeper : IAsyncDisposable
         }
 
         // Observers would else see the last release only when they look by themselves.
-        if (_session is not null && Held.IsEmpty && _news.NextAt != long.MaxValue)
-            await Quietly(_news.TellAsync(_session));
+        if (_session is not null && Held.IsEmpty && _outbox.NextAt != long.MaxValue)
+            await Quietly(_outbox.TellAsync(_session));
         await GiveUpSessionAsync();
         _lines.ByHolder.Clear();
         _watches.Arrange();
@@ -149,7 +149,7 @@ internal sealed class SeatKeeper : IAsyncDisposable
         }
         else if (_lines.Count == 0)
         {
-            _news.Clear();
+            _outbox.Clear();
         }
         else if (_turns.NextAt <= _clock.GetTimestamp())
         {

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Postgres;
 /// The lines of all elections of a <see cref="SeatKeeper"/>, whose loop alone uses this. Each line has its seat, or waits for an instant, or waits
 /// for the end of a holder.
 /// </summary>
-internal sealed class SeatLines(HeldSeats held, SeatNews news, TimeProvider clock)
+internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider clock)
 {
     /// <summary>Each holder that is waited for costs a session; the seats of further ones are tried every retry period.</summary>
     private const int MostHolders = 8;
@@ -39,7 +39,7 @@ internal sealed class SeatLines(HeldSeats held, SeatNews news, TimeProvider cloc
             _ = held.Release(line.Seat, isGivenBack: false);
         var ahead = line.Waiters.Count(w => Rank.Compare(w.Candidacy.Priority, w.Candidacy.Id, who.Priority, who.Id) <= 0);
         line.Waiters.Insert(ahead, waiter);
-        news.Add(who, waits: true);
+        outbox.Add(who, waits: true);
         if (ahead == 0)
             Plan(line, 0);
     }
@@ -48,7 +48,7 @@ internal sealed class SeatLines(HeldSeats held, SeatNews news, TimeProvider cloc
     {
         if (!_all.TryGetValue(waiter.Candidacy.Election, out var line) || !line.Waiters.Remove(waiter))
             return;
-        news.Add(waiter.Candidacy, waits: false);
+        outbox.Add(waiter.Candidacy, waits: false);
         if (line.Waiters.Count == 0 || line.Holder == 0)
             Plan(line, 0);
     }
@@ -67,7 +67,7 @@ internal sealed class SeatLines(HeldSeats held, SeatNews news, TimeProvider cloc
         if (!waiter.TrySetResult(new Grant(line.Seat.Term, anchor) { GivenBack = taken.GivenBack }))
             _ = held.Release(line.Seat, isGivenBack: true);
         Leave(waiter);
-        news.Add(line.Election);
+        outbox.Add(line.Election);
     }
 
     public void Refuse(SeatLine line, TakeAnswer answer)
@@ -75,7 +75,7 @@ internal sealed class SeatLines(HeldSeats held, SeatNews news, TimeProvider cloc
         Plan(line, line.NextTry(answer), (answer as TakeAnswer.Held)?.Holder ?? 0);
         // A session that waits can tell nothing.
         if (line.Holder != 0)
-            news.Hurry();
+            outbox.Hurry();
     }
 
     /// <summary>This process holds the seat no more.</summary>
@@ -83,7 +83,7 @@ internal sealed class SeatLines(HeldSeats held, SeatNews news, TimeProvider cloc
     {
         _all[seat.Term.Election].Seat = null;
         TryNow(seat.Term.Election);
-        news.Add(seat.Term.Election);
+        outbox.Add(seat.Term.Election);
         seat.SetFree();
     }
 
@@ -108,7 +108,7 @@ internal sealed class SeatLines(HeldSeats held, SeatNews news, TimeProvider cloc
     public void RegisterAnew()
     {
         foreach (var waiter in _all.Values.SelectMany(l => l.Waiters))
-            news.Add(waiter.Candidacy, waits: true);
+            outbox.Add(waiter.Candidacy, waits: true);
     }
 
     /// <summary>Has the line wait for the holder's end where that can be, else for the instant.</summary>

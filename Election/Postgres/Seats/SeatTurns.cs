@@ -3,7 +3,7 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>What a session does at the server, turn by turn: it renews, gives back, takes and tells.</summary>
-internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatNews news, PostgresErrors errors, TimeProvider clock)
+internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outbox, PostgresErrors errors, TimeProvider clock)
 {
     /// <summary>How many seats one statement takes: renewals wait for no longer than that.</summary>
     public const int AtOnce = 512;
@@ -14,7 +14,7 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatNews news, 
     private int _failures;
 
     /// <summary>Until when there is nothing to do.</summary>
-    public long NextAt => Math.Min(lines.NextAt, Math.Min(held.NextAt(), news.NextAt));
+    public long NextAt => Math.Min(lines.NextAt, Math.Min(held.NextAt(), outbox.NextAt));
 
     /// <summary>Does what is due; throws when the session is to be given up.</summary>
     public async Task TurnAsync(ISeatSession session)
@@ -26,15 +26,15 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatNews news, 
         var due = lines.Due(AtOnce);
         if (due.Count > 0)
             await TakeAsync(session, due);
-        if (due.Count < AtOnce && news.NextAt <= clock.GetTimestamp())
-            await news.TellAsync(session);
+        if (due.Count < AtOnce && outbox.NextAt <= clock.GetTimestamp())
+            await outbox.TellAsync(session);
     }
 
     /// <summary>No session could be opened.</summary>
     public void Fail(Exception exception)
     {
         lines.Due(int.MaxValue).ForEach(line => lines.Fail(line, errors.ForPeople(exception)));
-        news.Postpone();
+        outbox.Postpone();
     }
 
     private async Task BeatAsync(ISeatSession session, TaskCompletionSource<RenewAnswer> asked, TimeSpan lease)
@@ -63,8 +63,8 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatNews news, 
         try
         {
             // After a very short term its leader is still on the register, and others would leave the seat to it.
-            if (news.IsOfWaiters)
-                await news.TellAsync(session);
+            if (outbox.IsOfWaiters)
+                await outbox.TellAsync(session);
             await session.GiveBackAsync(ended, isLast);
             _failures = 0;
         }

@@ -46,6 +46,6 @@ internal sealed class GiveBackStatement(NpgsqlConnection connection, SeatKey key
 
         // Of a seat without a term nobody has heard.
         if (!isLast && seats[0].Term.Token > 0)
-            await PostgresObservation.TellAsync(connection, PostgresObservation.TellFree, seats.Select(s => s.Term.Election), cancellationToken);
+            await ListeningSession.TellAsync(connection, ListeningSession.TellFree, seats.Select(s => s.Term.Election), cancellationToken);
     }
 }

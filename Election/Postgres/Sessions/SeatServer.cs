@@ -55,5 +55,5 @@ internal sealed class SeatServer(
     public void Listen(Action<string> free) => observation.Listen(free);
 
     public Task LongerLeaseAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) => pool.RunAsync(
-        () => [Sql.Under(term, LongerLease, (long)lease.TotalMilliseconds), Sql.Of(PostgresObservation.Tell, (object)new[] { term.Election })], cancellationToken);
+        () => [Sql.Under(term, LongerLease, (long)lease.TotalMilliseconds), Sql.Of(ListeningSession.Tell, (object)new[] { term.Election })], cancellationToken);
 }

@@ -47,7 +47,7 @@ internal sealed class SeatSession(
     public async Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections)
     {
         if (elections.Count > 0)
-            await PostgresObservation.TellAsync(connection, PostgresObservation.Tell, elections, _abort.Token);
+            await ListeningSession.TellAsync(connection, ListeningSession.Tell, elections, _abort.Token);
         if (waiters.Count > 0)
             await connection.RunAsync([WaiterRegister.Change(waiters, presence)], _abort.Token);
     }

@@ -54,11 +54,6 @@ internal sealed class WaitingPeers(string self)
         return line;
     }
 
-    private static bool IsBetter(WaitingPeer one, WaitingPeer other)
-    {
-        if (one.Priority != other.Priority)
-            return one.Priority > other.Priority;
-        var name = string.CompareOrdinal(one.Name, other.Name);
-        return name != 0 ? name < 0 : string.CompareOrdinal(one.Id, other.Id) < 0;
-    }
+    private static bool IsBetter(WaitingPeer one, WaitingPeer other) =>
+        (Rank.Compare(one.Priority, one.Name, other.Priority, other.Name) ?? string.CompareOrdinal(one.Id, other.Id)) < 0;
 }

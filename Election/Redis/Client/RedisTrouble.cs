@@ -20,7 +20,7 @@ internal static class RedisTrouble
 
     private const string NoRights = $"refused a command to this user (NOPERM); give it these rights: ACL SETUSER <user> {Rights}";
 
-    private static readonly (string Code, string Meaning)[] s_refusals =
+    private static readonly (string Code, string Meaning)[] Refusals =
     [
         ("READONLY", "is a read-only replica (READONLY); name its primary in the connection string, or promote it"),
         ("NOAUTH", NoPassword),
@@ -56,7 +56,7 @@ internal static class RedisTrouble
         new($"redis {Servers(connection)} {found}", exception);
 
     /// <summary>A leader got no connection of its own.</summary>
-    public static string OfLine(IConnectionMultiplexer connection, string found) => $"redis {Servers(connection)} "
+    public static string OfLeaderConnection(IConnectionMultiplexer connection, string found) => $"redis {Servers(connection)} "
         + (found is ['-', ..] ? Refused(found[1..]) : $"gives a leader no connection of its own ({found.TrimEnd()}); look at its maxclients, and whether the connection string alone suffices to connect");
 
     private static string Found(Exception exception, TimeSpan bound) => exception switch
@@ -105,7 +105,7 @@ internal static class RedisTrouble
 
     // A script's error may have the code of its cause in the middle of the line, so it is looked for anywhere.
     private static string Refused(string message) =>
-        Array.Find(s_refusals, r => message.Contains(r.Code, StringComparison.Ordinal)).Meaning
+        Array.Find(Refusals, r => message.Contains(r.Code, StringComparison.Ordinal)).Meaning
         ?? $"answered {message.Split(' ')[0]}; look at its version (5 or later) and its log";
 
     private static string Servers(IConnectionMultiplexer connection)

@@ -16,10 +16,10 @@ namespace AspireElection.Stores.Redis;
 internal sealed class ServerLook
 {
     /// <summary>One for all stores over one client: thousands of elections that fail must not ask a full server thousands of times.</summary>
-    private static readonly ConditionalWeakTable<IConnectionMultiplexer, ServerLook> s_shared = [];
+    private static readonly ConditionalWeakTable<IConnectionMultiplexer, ServerLook> Shared = [];
 
-    private static readonly TimeSpan s_bound = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
     private readonly IConnectionMultiplexer _connection;
     private readonly TimeProvider _clock;
@@ -29,14 +29,14 @@ internal sealed class ServerLook
     private ServerLook(IConnectionMultiplexer connection, TimeProvider clock) => (_connection, _clock) = (connection, clock);
 
     public static ServerLook Of(IConnectionMultiplexer connection, TimeProvider clock) =>
-        s_shared.GetValue(connection, c => new ServerLook(c, clock));
+        Shared.GetValue(connection, c => new ServerLook(c, clock));
 
     /// <summary>What the last look found, as the end of a line; null when it found nothing that explains.</summary>
     public string? Found()
     {
         var next = Interlocked.Read(ref _nextAt);
         var now = _clock.GetTimestamp();
-        if (now >= next && Interlocked.CompareExchange(ref _nextAt, _clock.After(s_period), next) == next)
+        if (now >= next && Interlocked.CompareExchange(ref _nextAt, _clock.After(Period), next) == next)
             _ = LookAsync();
         return _found;
     }
@@ -79,7 +79,7 @@ internal sealed class ServerLook
     /// <summary>What a server answers without TLS: null when nothing in time, nothing when it closes.</summary>
     private async Task<string?> AnswerAsync(EndPoint server, string request)
     {
-        using var limit = new CancellationTokenSource(s_bound, _clock);
+        using var limit = new CancellationTokenSource(Bound, _clock);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         // Not asked of the socket: one that was reset says that it never was.
         var connected = false;
@@ -104,7 +104,7 @@ internal sealed class ServerLook
     /// <summary>Null when a certificate is shown that this host trusts.</summary>
     private async Task<string?> HandshakeAsync(EndPoint server, string? name)
     {
-        using var limit = new CancellationTokenSource(s_bound, _clock);
+        using var limit = new CancellationTokenSource(Bound, _clock);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {

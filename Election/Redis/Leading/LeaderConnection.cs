@@ -100,21 +100,21 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             stream.ReadTimeout = GreetingMilliseconds;
             Send(stream, settings.Password is not { Length: > 0 } word ? ["PING"] : settings.User is { Length: > 0 } user ? ["AUTH", user, word] : ["AUTH", word]);
             if (Read(stream) is not ['+', ..] and var refusal)
-                return calls.LineTrouble(refusal);
+                return calls.LeaderConnectionTrouble(refusal);
             stream.ReadTimeout = Timeout.Infinite;
             _listens = true;
             Send(stream, "SUBSCRIBE", RedisKeys.Leads(calls.ChannelPrefix(term.Election), term.Token));
             while (Read(stream) is { Length: > 0 } said)
             {
                 if (said[0] == '-')
-                    candidacy.CannotReplace(calls.LineTrouble(said));
+                    candidacy.CannotReplace(calls.LeaderConnectionTrouble(said));
             }
 
             return "";
         }
         catch (Exception exception)
         {
-            return calls.LineTrouble(exception.Message);
+            return calls.LeaderConnectionTrouble(exception.Message);
         }
     }
 

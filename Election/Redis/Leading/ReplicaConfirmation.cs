@@ -15,7 +15,7 @@ namespace AspireElection.Stores.Redis;
 /// </remarks>
 internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, int replicas) : IConnectionListener
 {
-    private static readonly ConditionalWeakTable<IConnectionMultiplexer, ConcurrentDictionary<int, ReplicaConfirmation>> s_shared = [];
+    private static readonly ConditionalWeakTable<IConnectionMultiplexer, ConcurrentDictionary<int, ReplicaConfirmation>> Shared = [];
 
     private readonly Lock _gate = new();
     private Round? _underWay;
@@ -24,7 +24,7 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
 
     /// <summary>One for all stores over one client: each election of a host has a store of its own.</summary>
     public static ReplicaConfirmation Of(IConnectionMultiplexer connection, RedisCalls calls, TimeProvider clock, int replicas) =>
-        s_shared.GetValue(connection, static _ => new()).GetOrAdd(replicas, n => new ReplicaConfirmation(calls, clock, n));
+        Shared.GetValue(connection, static _ => new()).GetOrAdd(replicas, n => new ReplicaConfirmation(calls, clock, n));
 
     /// <summary>The history that a write sent after this belongs to, unless the server is replaced meanwhile.</summary>
     public async ValueTask<string> HistoryAsync(TimeSpan bound, CancellationToken cancellationToken) =>

@@ -10,10 +10,10 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : SeatWatch(seat, calls.Clock), IConnectionListener
 {
-    private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
 
     /// <summary>Those in line try right after the end; their success is told, and need not be looked for.</summary>
-    private static readonly TimeSpan s_turnover = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Turnover = TimeSpan.FromMilliseconds(50);
 
     private readonly HeardSeat _heard = new(calls.Clock);
     private bool _listens;
@@ -52,9 +52,9 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
 
     private long QuietUntil() => _heard.Newest switch
     {
-        { State: { Kind: not SeatKind.Free }, EndsAt: var endsAt } => endsAt + s_turnover.ToTicksOf(calls.Clock),
+        { State: { Kind: not SeatKind.Free }, EndsAt: var endsAt } => endsAt + Turnover.ToTicksOf(calls.Clock),
         { State: { Lease.Ticks: > 0 and var lease } } => calls.Clock.After(TimeSpan.FromTicks(lease)),
-        _ => calls.Clock.After(s_quiet),
+        _ => calls.Clock.After(Quiet),
     };
 
     /// <summary>A lost answer is waited for as long as any: what is told meanwhile must not wait behind it.</summary>

@@ -11,10 +11,10 @@ namespace AspireElection.Stores.Redis;
 /// <param name="seat">What was last heard of the seat.</param>
 internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<SeatState?> seat)
 {
-    private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
 
     /// <summary>What a leader has to notice the end of its connection: only the second look that finds it closed counts.</summary>
-    private static readonly TimeSpan s_second = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Second = TimeSpan.FromMilliseconds(50);
 
     private readonly string _me = candidacy.Id.ToString();
     private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
@@ -37,7 +37,7 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
         {
             while (true)
             {
-                await Task.Delay(_closed ? s_second : s_period, calls.Clock, stop);
+                await Task.Delay(_closed ? Second : Period, calls.Clock, stop);
                 if (seat() is { Kind: SeatKind.Held, Line: [var first, ..] } held && first == _me)
                     await LookAsync(held, stop);
                 else

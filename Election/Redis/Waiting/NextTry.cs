@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Redis;
 internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
 {
     /// <summary>The server counts whole milliseconds.</summary>
-    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
 
     private readonly HeardSeat _heard = new(clock);
     private readonly string _me = candidacy.Id.ToString();
@@ -45,7 +45,7 @@ internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
             {
                 if (_now || _heard.Newest is not { State: { } state, EndsAt: var endsAt })
                     return Prospect.Now;
-                var tick = s_tick.ToTicksOf(clock);
+                var tick = Tick.ToTicksOf(clock);
                 var lostUntil = _refused == Refusal.None ? long.MinValue : _knownUntil + tick;
                 return _refused == Refusal.Own
                     ? new Prospect(long.MinValue, lostUntil)

@@ -50,7 +50,7 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
             orphan, candidacy.Address ?? string.Empty,
         ];
         var answer = (string[])(await calls.SeatAsync(
-            RedisScript.Acquire, candidacy.Election, _me, values, _bound, GiveBack, cancellationToken))!;
+            RedisScript.Acquire, candidacy.Election, _me, values, _bound, cancellationToken, GiveBack))!;
         if (GrantedTerm(answer) is { } term)
         {
             if (history is not null)

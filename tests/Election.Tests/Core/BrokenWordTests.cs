@@ -24,6 +24,22 @@ public sealed class BrokenWordTests
     });
 
     [Fact]
+    public void A_new_campaign_keeps_a_renewal_that_the_watch_has_missed() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new Nodes(world);
+        await nodes.LeaderAsync("node-1");
+        var (follower, way) = await nodes.StartAsync("node-2");
+        await world.PassAsync(TimeSpan.FromSeconds(1));
+        var first = way.Candidacy!;
+        var renewed = Assert.Single(first.KnownTerms) with { EndsAt = world.Clock.After(Nodes.Lease) };
+        first.Saw(renewed);
+        way.OnAcquire = _ => throw new StoreUnavailableException("restarts");
+        follower.Priority = -1;
+        await world.UntilAsync(() => way.Candidacy != first, TimeSpan.FromSeconds(1), "it stands anew");
+        Assert.Equal(renewed, Assert.Single(way.Candidacy!.KnownTerms));
+    });
+
+    [Fact]
     public void A_term_that_the_store_took_back_before_its_confirmed_end_is_reported() => SimulatedWorld.Run(async world =>
     {
         using var log = new KeptLog();

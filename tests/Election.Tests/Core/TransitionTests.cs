@@ -183,7 +183,7 @@ public sealed class TransitionTests
         await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second leads");
         Assert.InRange(TimeSpan.FromTicks(world.Clock.Now - signal), TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
         await world.PassAsync(Soon);
-        // Its own beginning could not be written, nor its farewell; the seat was seen to be given back.
+        // Its own beginning could not be written, nor its hand-over note; the seat was seen to be given back.
         var passed = Assert.Single(await ReadAsync(nodes));
         Assert.Equal(("released", held.Token, "node-1"), (passed.Reason, passed.PreviousTerm, passed.PreviousNode));
     });

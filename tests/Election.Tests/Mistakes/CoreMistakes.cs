@@ -4,7 +4,7 @@ namespace AspireElection.Tests.Mistakes;
 internal static class CoreMistakes
 {
     private const string Lead = "Core/Leading/Candidate.Leading.cs";
-    private const string Standing = "Core/Leading/Campaign.cs";
+    private const string Campaign = "Core/Leading/Campaign.cs";
     private const string Extending = "        while (IsOpen)\n        {\n            var until = Volatile.Read(ref _until);\n            if (until < 0)\n";
     private const string Window = "Core/Timing/TrustWindow.cs";
     private const string Told = "Core/Leadership.cs";
@@ -67,11 +67,12 @@ internal static class CoreMistakes
 
         // Who stands, and when.
         new("a first failure ends the campaign", "a node that never stands again, and says nothing of it",
-            new Edit(Standing, "            await _pause.NextAsync();\n            return null;", "            await PauseAsync(TimeSpan.FromDays(1));\n            return null;")),
+            new Edit(Campaign, "            await _pause.NextAsync();\n            return null;", "            await PauseAsync(TimeSpan.FromDays(1));\n            return null;")),
         new("a resigned node stands at once", "an operator's resign gives the seat back to who was resigned",
             new Edit(Lead, "            await MakingWay.HoldOffAsync(_campaign);\n", "            await Task.CompletedTask;\n")),
         new("a known term is forgotten with the campaign", "over a store that lost its data its seat is taken while its leader still trusts in it",
-            new Edit(Standing, "            candidacy.Saw(known);\n", "            candidacy.SawToken(known.Leader!.Term);\n")),
+            new Edit(Campaign, "candidacy.Saw(held);", "candidacy.SawToken(held.Leader!.Term);"),
+            new Edit(Campaign, "candidacy.Remember([.. _observer.KnownTerms, .. before?.KnownTerms ?? []]);", "")),
         new("back-off without a longest pause", "after a long outage nobody comes back for minutes",
             new Edit("Core/Leading/Backoff.cs", "        if (pause > longest)\n            pause = longest;\n", "        if (pause > longest * 1000)\n            pause = longest;\n")),
         new("a tie preempts", "two of equal priority take the seat from each other in turns",

@@ -7,7 +7,7 @@ internal sealed class LockFolder : IDisposable
 
     public string Path { get; } = Directory.CreateTempSubdirectory("election-test-").FullName;
 
-    /// <summary>A leader's farewell is written beside its end, and may come into the folder while that is being removed.</summary>
+    /// <summary>A leader's hand-over note is written beside its end, and may come into the folder while that is being removed.</summary>
     public void Dispose()
     {
         IOException? last = null;

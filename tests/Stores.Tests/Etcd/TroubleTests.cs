@@ -1,5 +1,7 @@
+using AspireElection.Faults.Harness;
 using AspireElection.Stores.Etcd;
 using AspireElection.Stores.Tests.Servers;
+using AspireElection.Timing;
 using Etcdserverpb;
 
 namespace AspireElection.Stores.Tests.Etcd;
@@ -9,6 +11,19 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
 {
     private const string Secret = "s3cret-of-root";
     private const string Wrong = "not-the-password";
+
+    [Fact]
+    public async Task To_look_whether_a_slow_server_is_back_cuts_no_other_request()
+    {
+        await using var line = new TcpProxy(Server.Port);
+        using var calls = new EtcdCalls(EtcdOptions.Parse($"http://127.0.0.1:{line.Port}"), BootClock.Instance);
+        var look = Txn.Of(Txn.Get(EtcdKeys.Terms));
+        var before = await calls.DoAsync(look, Ending);
+        line.ToNode.Delay = TimeSpan.FromSeconds(1.3);
+        var pause = calls.PauseAsync(Bound);
+        Assert.Same(before.Line, (await calls.DoAsync(look, Ending, repeatable: false)).Line);
+        await pause;
+    }
 
     [Fact]
     public async Task A_server_that_is_away() => await IsToldAsync("http://127.0.0.1:1", "is not reachable (ConnectionRefused); start it, or correct its address");

@@ -9,7 +9,7 @@ namespace AspireElection.Dashboard.Drills;
 /// </summary>
 internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places, NodeClient nodes, TimeProvider clock)
 {
-    private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Instance, long Term), Reign> _reigns = [];
@@ -56,12 +56,12 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places,
                 var answers = await nodes.AskAsync(place, NodeClient.Short, stopping);
                 if (answers.FirstOrDefault(a => a.Election == election) is { LedTerm: { } term } leader)
                     Leads(leader.InstanceId, term, sent, clock.GetTimestamp());
-                await Task.Delay(s_period, clock, stopping);
+                await Task.Delay(Period, clock, stopping);
             }
             catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
             {
                 // It is gone, stands still or starts again.
-                await Task.WhenAny(Task.Delay(s_period, clock, stopping));
+                await Task.WhenAny(Task.Delay(Period, clock, stopping));
             }
         }
     }

@@ -16,9 +16,9 @@ internal sealed class Scorecards(
     private const int Rest = 2;
 
     /// <summary>How long the leader may take to say that it leads, on a busy machine.</summary>
-    private static readonly TimeSpan s_firstSight = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FirstSight = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, Scorecard> _cards = new(StringComparer.Ordinal);
 
@@ -82,7 +82,7 @@ internal sealed class Scorecards(
     private async Task SettleAsync(string election)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
-        limit.CancelAfter(s_patience);
+        limit.CancelAfter(Patience);
         while (true)
         {
             var (picture, now) = (watches.Of(election), clock.GetUtcNow());
@@ -105,7 +105,7 @@ internal sealed class Scorecards(
         var recording = recorder.RunAsync(stop.Token);
         try
         {
-            await Task.WhenAny(recorder.Saw, Task.Delay(s_firstSight, clock, lifetime.ApplicationStopping));
+            await Task.WhenAny(recorder.Saw, Task.Delay(FirstSight, clock, lifetime.ApplicationStopping));
             await runner.RunAsync(new DrillOrder(election, kind, null, kind.Lasts ? TimeSpan.FromSeconds(seconds) : null, SentForms.NewNumber()));
             DrillRun? drill;
             while ((drill = list.All.FirstOrDefault(d => d.Election == election && d.TermBefore == term && d.Kind == kind)) is { State: DrillState.Asked or DrillState.Watched })

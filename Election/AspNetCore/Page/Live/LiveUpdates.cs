@@ -14,7 +14,7 @@ internal static class LiveUpdates
     /// <summary>
     /// Whoever does not take a part in so long never reads, and keeps the place of another. The page itself says after this time that nothing comes.
     /// </summary>
-    private static readonly TimeSpan s_lag = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Lag = TimeSpan.FromSeconds(5);
 
     public static void MapLiveUpdates(this RouteGroupBuilder group, ElectionPage page) =>
         group.MapGet("/live", PageEndpoints.Answer(http => OpenAsync(http, page.Get<LiveBoards>(), page.Get<IHostApplicationLifetime>())));
@@ -61,7 +61,7 @@ internal static class LiveUpdates
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(end);
         for (var sent = 0; sent < rendering.Length; sent += Part)
         {
-            limit.CancelAfter(s_lag);
+            limit.CancelAfter(Lag);
             await http.Response.Body.WriteAsync(rendering[sent..Math.Min(rendering.Length, sent + Part)], limit.Token);
             await http.Response.Body.FlushAsync(limit.Token);
         }

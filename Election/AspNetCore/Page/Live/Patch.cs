@@ -10,7 +10,7 @@ namespace AspireElection.Dashboard.Live;
 internal static class Patch
 {
     /// <summary>It is read by a script as JSON, and never as part of a page.</summary>
-    private static readonly JsonSerializerOptions s_plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>So many parts are looked through for one that goes on as before.</summary>
     private const int Reach = 400;
@@ -62,7 +62,7 @@ internal static class Patch
             }
         }
 
-        return JsonSerializer.Serialize(changes, s_plain);
+        return JsonSerializer.Serialize(changes, Plain);
     }
 
     /// <summary>The nearest parts from which on both go on alike: two in a row, because single ones are alike by chance.</summary>

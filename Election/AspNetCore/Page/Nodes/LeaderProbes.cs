@@ -9,7 +9,7 @@ namespace AspireElection.Dashboard.Nodes;
 internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
     private const int Most = 64;
-    private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -23,7 +23,7 @@ internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeC
                 await watches.Viewers.UntilLookedAtAsync(stoppingToken);
                 var places = watches.Pictures.Where(p => NodeClient.Place(p.Leader?.Address, settings) is not null).Take(Most)
                     .GroupBy(p => NodeClient.Place(p.Leader!.Address, settings)!);
-                await Task.WhenAll(places.Select(p => AskAsync(p.Key, [.. p], stoppingToken)).Append(Task.Delay(s_period, clock, stoppingToken)));
+                await Task.WhenAll(places.Select(p => AskAsync(p.Key, [.. p], stoppingToken)).Append(Task.Delay(Period, clock, stoppingToken)));
             }
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)

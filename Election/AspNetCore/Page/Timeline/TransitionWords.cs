@@ -8,7 +8,7 @@ namespace AspireElection.Dashboard.Timeline;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TransitionWords
 {
-    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>The old leader handed over, rather than fell silent.</summary>
     public static bool IsGraceful(Transition transition) => transition.Reason is "resigned" or "preempted" or "stopped" or "released";
@@ -22,7 +22,7 @@ public static class TransitionWords
     /// </summary>
     public static string? Gap(PlacedTransition placed) => placed.Gap is not { } gap ? null
         : !placed.IsAtLeast ? Brief(gap)
-        : gap >= s_second || placed.Most is not { } most ? $"at least {Brief(gap)}"
+        : gap >= Second || placed.Most is not { } most ? $"at least {Brief(gap)}"
         : $"up to {Brief(most)}";
 
     /// <summary>How the term before ended: <c>node-1 resigned</c>.</summary>

@@ -24,7 +24,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
     /// Entries of the history come some 10 ms after the change that they tell of, or some 100 where the machine is busy, and
     /// are completed once the first job runs. What comes later still is found by the last of these periods, which repeats.
     /// </summary>
-    private static readonly TimeSpan[] s_historyPeriods =
+    private static readonly TimeSpan[] HistoryPeriods =
         [.. new[] { 0.1, 0.2, 0.2, 0.2, 0.2, 0.3, 1, 4, 15 }.Select(TimeSpan.FromSeconds)];
 
     private readonly DateTimeOffset _startedAt = clock.GetUtcNow();
@@ -141,7 +141,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
             {
                 var history = await _historyReads.AskAsync(limit => Transition.ReadAllAsync(store, election, limit), stopping);
                 TakeHistory(p => p with { History = _history.With(history), LostUpTo = _history.LostUpTo, HistoryTrouble = null });
-                pause = s_historyPeriods[Math.Min(reads++, s_historyPeriods.Length - 1)];
+                pause = HistoryPeriods[Math.Min(reads++, HistoryPeriods.Length - 1)];
             }
             catch (Exception exception)
             {

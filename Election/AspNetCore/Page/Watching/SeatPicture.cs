@@ -3,7 +3,7 @@ namespace AspireElection.Dashboard.Watching;
 /// <summary>How a sighting of the seat changes the picture.</summary>
 internal static class SeatPicture
 {
-    private static readonly TimeSpan s_late = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan Late = TimeSpan.FromMilliseconds(300);
 
     public static ElectionPicture With(this ElectionPicture before, Sighting sighting, TimeProvider clock)
     {
@@ -25,7 +25,7 @@ internal static class SeatPicture
 
     /// <summary>Whether the leader has let the time pass in which it renews, by more than what a busy machine needs.</summary>
     public static bool MissesRenewal(this ElectionPicture picture, TimeProvider clock) =>
-        picture.RenewalsApart > TimeSpan.Zero && clock.GetElapsedTime(picture.RenewedAt) > picture.RenewalsApart * 1.2 + s_late;
+        picture.RenewalsApart > TimeSpan.Zero && clock.GetElapsedTime(picture.RenewedAt) > picture.RenewalsApart * 1.2 + Late;
 
     /// <summary>How long the lease lasts still; below zero when it has run out.</summary>
     public static TimeSpan LeaseLeft(this ElectionPicture picture, TimeProvider clock) => Left(picture.LeaseEndsAt, clock);

@@ -8,7 +8,7 @@ namespace AspireElection.Dashboard.Watching;
 /// </summary>
 internal sealed class SeenHistory
 {
-    private static readonly TimeSpan s_tolerance = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<long, DateTimeOffset> _ends = [];
     private IReadOnlyList<Transition> _seen = [];
@@ -46,7 +46,7 @@ internal sealed class SeenHistory
         var most = least + transition.SilenceMs;
         var gap = (transition.At - end).TotalMilliseconds;
         // Between two clocks: what cannot be is not believed.
-        return gap >= least - s_tolerance.TotalMilliseconds && gap <= most + s_tolerance.TotalMilliseconds
+        return gap >= least - Tolerance.TotalMilliseconds && gap <= most + Tolerance.TotalMilliseconds
             ? transition with { LeaderlessMs = Math.Round(Math.Max(gap, least)), IsAtLeast = false }
             : transition;
     }

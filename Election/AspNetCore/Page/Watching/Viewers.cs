@@ -5,7 +5,7 @@ namespace AspireElection.Dashboard.Watching;
 /// <summary>Whether somebody looks at the page, or has a moment ago: a look counts for <paramref name="lasts"/>.</summary>
 internal sealed class Viewers(TimeProvider clock, TimeSpan lasts)
 {
-    private static readonly TimeSpan s_rest = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(15);
 
     private readonly ChangeSignal _looks = new();
     private long _until = long.MinValue;
@@ -35,6 +35,6 @@ internal sealed class Viewers(TimeProvider clock, TimeSpan lasts)
         if (clock.GetTimestamp() < Volatile.Read(ref _until))
             await Task.Delay(pause, clock, stopping);
         else
-            await ChangeSignal.WaitAsync(look, s_rest, stopping);
+            await ChangeSignal.WaitAsync(look, Rest, stopping);
     }
 }

@@ -11,11 +11,11 @@ namespace AspireElection.Neighbours;
 internal sealed class DeathWatch
 {
     /// <summary>The kernel closes a process's sockets shortly before it is gone.</summary>
-    private static readonly TimeSpan s_ending = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Ending = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(2);
 
-    private static readonly ConcurrentDictionary<string, DeathWatch> s_watches = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, DeathWatch> Watches = new(StringComparer.Ordinal);
 
     private readonly Lock _gate = new();
     private readonly HashSet<Candidate> _followers = [];
@@ -27,7 +27,7 @@ internal sealed class DeathWatch
     {
         if (life == LifeSocket.Name)
             return;
-        while (!s_watches.GetOrAdd(life, static _ => new DeathWatch()).TryJoin(life, candidate))
+        while (!Watches.GetOrAdd(life, static _ => new DeathWatch()).TryJoin(life, candidate))
         {
             // It ended in this very moment, and is taken off the list before.
         }
@@ -36,7 +36,7 @@ internal sealed class DeathWatch
     /// <summary>The candidate is stopped, or follows another process.</summary>
     public static void Leave(string life, Candidate candidate)
     {
-        if (!s_watches.TryGetValue(life, out var watch))
+        if (!Watches.TryGetValue(life, out var watch))
             return;
         lock (watch._gate)
             watch._followers.Remove(candidate);
@@ -59,7 +59,7 @@ internal sealed class DeathWatch
     private async Task RunAsync(string life)
     {
         var died = await HasEndedAsync(life);
-        s_watches.TryRemove(life, out _);
+        Watches.TryRemove(life, out _);
         Candidate[] followers;
         lock (_gate)
         {
@@ -82,11 +82,11 @@ internal sealed class DeathWatch
             await SocketClosesAsync(life);
             // A socket may also close in a process that lives, and goes on leading.
             var clock = BootClock.Instance;
-            for (var end = clock.After(s_ending); !process.IsGone();)
+            for (var end = clock.After(Ending); !process.IsGone();)
             {
                 if (clock.GetTimestamp() >= end)
                     return false;
-                await Task.Delay(s_look, clock);
+                await Task.Delay(Look, clock);
             }
 
             return true;

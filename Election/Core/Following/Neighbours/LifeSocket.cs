@@ -23,10 +23,10 @@ internal static class LifeSocket
     private const int MostLeftOvers = 500;
 
     /// <summary>Never closed, and kept here from the collector.</summary>
-    private static readonly Lazy<(string Name, Socket Socket)?> s_own = new(Open);
+    private static readonly Lazy<(string Name, Socket Socket)?> Own = new(Open);
 
     /// <summary>That of this process; null where it has none. Then others wait for its leases, as for a process of another machine.</summary>
-    public static string? Name => s_own.Value?.Name;
+    public static string? Name => Own.Value?.Name;
 
     /// <summary>The name in an incarnation; null for a process that has none, as of an earlier version.</summary>
     public static string? In(string incarnation) =>

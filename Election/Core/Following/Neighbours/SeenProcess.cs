@@ -11,14 +11,14 @@ internal sealed record SeenProcess(int Id, string StartedAt, string World)
     /// <summary>Fields of <c>/proc/PID/stat</c> behind the name.</summary>
     private const int State = 0, Start = 19;
 
-    private static readonly Lazy<string> s_world = new(ReadWorld);
+    private static readonly Lazy<string> OwnWorld = new(ReadWorld);
 
     /// <exception cref="IOException">The system does not show it.</exception>
-    public static SeenProcess Of(int id) => new(id, Stat(id)?[Start] ?? throw new IOException($"/proc does not show the process {id}"), s_world.Value);
+    public static SeenProcess Of(int id) => new(id, Stat(id)?[Start] ?? throw new IOException($"/proc does not show the process {id}"), OwnWorld.Value);
 
     /// <summary>Null for what is no note, and for a process of another machine, boot or container: its number means another one here.</summary>
     public static SeenProcess? Parse(string? note) =>
-        note?.Split(' ', 3) is [var id, var startedAt, var world] && int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && world == s_world.Value
+        note?.Split(' ', 3) is [var id, var startedAt, var world] && int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && world == OwnWorld.Value
             ? new(number, startedAt, world)
             : null;
 

@@ -79,7 +79,7 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
 
     /// <summary>The number of the first term in an empty folder: above those of its former lives, unless all clocks were set back.</summary>
     public static long FirstNumber(long highestToken, DateTimeOffset now) =>
-        FencingToken.Next(0, highestToken, (now - DateTimeOffset.UnixEpoch).Ticks / 10) / Step * Step;
+        FencingToken.NextAt(0, highestToken, now) / Step * Step;
 
     /// <summary>Begins the term after <paramref name="last"/>; null when somebody else was faster.</summary>
     public async ValueTask<Grant?> TryTakeAsync(LastTerm last, Candidacy candidacy)
@@ -152,7 +152,7 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
             // After the creation: whoever creates the next file reads this token, or makes this one withdraw.
             var stored = (await TokensAsync()).DefaultIfEmpty().Max();
             var now = clock.GetUtcNow();
-            var token = FencingToken.Next(stored, candidacy.HighestToken, (now - DateTimeOffset.UnixEpoch).Ticks / 10);
+            var token = FencingToken.NextAt(stored, candidacy.HighestToken, now);
             var record = new TermRecord(1, token, candidacy.Id.NodeId, candidacy.Id.Incarnation, candidacy.Address, candidacy.LeaseDuration, now);
             text = record.ToText();
             await file.WriteAsync(text);

@@ -68,7 +68,7 @@ internal sealed class Seat : ISeatWatch, IDisposable
             var anchor = _clock.GetTimestamp();
             var utc = _clock.GetUtcNow();
             bool? givenBack = _term is not null || _lastToken == 0 ? null : _state.Released;
-            _lastToken = FencingToken.Next(_lastToken, candidacy.HighestToken, (utc - DateTimeOffset.UnixEpoch).Ticks / 10);
+            _lastToken = FencingToken.NextAt(_lastToken, candidacy.HighestToken, utc);
             if (_firstToken == 0)
                 _firstToken = _lastToken;
             _turn = null;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using AspireElection.FaultNodes;
+using AspireElection.Jobs;
 
 namespace AspireElection.Faults.Harness;
 
@@ -221,10 +222,10 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>What each node said of its terms since an instant.</summary>
     public string SaidSince(TimeSpan from) => string.Join('\n', _nodes.Where(n => n.Runs).Select(n => n.Process.SaidSince(from)));
 
-    /// <summary>The job that runs once has taken effect.</summary>
+    /// <summary>The job that runs once has taken effect, and that is written down.</summary>
     private async Task OnceDoneAsync()
     {
-        for (var end = RunClock.Now + SettleLimit; await OnceAsync() is { } missing; await Task.Delay(20))
+        for (var end = RunClock.Now + SettleLimit; await OnceAsync(isNoted: true) is { } missing; await Task.Delay(20))
         {
             if (RunClock.Now > end)
                 throw new TimeoutException(missing);
@@ -232,11 +233,14 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>Null when the job that runs once took effect once.</summary>
-    private async Task<string?> OnceAsync()
+    private async Task<string?> OnceAsync(bool isNoted = false)
     {
         try
         {
             await using var store = await Ground.OpenStoreAsync();
+            var key = JobState.KeyPrefix + new OnceJob().Name;
+            if (isNoted && !((await store.ReadAsync(Ground.Election, key, CancellationToken.None)).TryGetValue(key, out var note) && JobState.FromJson(note)?.DoneVersion is not null))
+                return "the job that runs once is not noted as done";
             var effects = await store.ReadLogAsync(Ground.Election, OnceJob.Log, CancellationToken.None);
             return effects.Count == 1 ? null : $"the job that runs once took effect {effects.Count} times";
         }

@@ -17,8 +17,7 @@ internal sealed class MemberRows
         return List();
     }
 
-    public IReadOnlyList<Member> List() =>
-        [.. _rows.OrderByDescending(m => m.Priority).ThenBy(m => m.Id.NodeId, StringComparer.Ordinal).ThenBy(m => m.Id.Incarnation, StringComparer.Ordinal)];
+    public IReadOnlyList<Member> List() => _rows.Ranked();
 
     public bool Remove(CandidateId id) => _rows.RemoveAll(m => m.Id == id) > 0;
 }

@@ -1,31 +1,29 @@
-using System.Runtime.CompilerServices;
 using AspireElection.Stores.Postgres;
-using AspireElection.Timing;
 using Npgsql;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The store of one process: its seats are the real ones, <see cref="PostgresSeats"/>; only what they say to the server goes over the
+/// The store of one process: its seats and its observers are the real ones; only what they say to the server goes over the
 /// simulated line.
 /// </summary>
 internal sealed class SessionClient : StoreClient, ISeatServer
 {
-    private static readonly TimeSpan s_longestPoll = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_shortestPoll = TimeSpan.FromMilliseconds(50);
-
     private readonly SessionServer _server;
     private readonly PostgresSeats _seats;
     private readonly List<SeatEnd> _open = [];
     private readonly HashSet<int> _ended = [];
-    private readonly List<(string Election, Bell Bell)> _observers = [];
-    private Action<string>? _free;
+    private readonly PostgresObservation _observation;
+    private readonly Observations _observers;
 
     public SessionClient(SessionServer server, Line line)
         : base(line, () => server.Tables.MembersOf(History.Election), () => server.Tables.Ledger, () => server.UtcNow)
     {
         _server = server;
-        _seats = new PostgresSeats(this, new PostgresErrors("Host=simulated;Username=sim"), line.Host.Clock, line.Host.Threads);
+        var errors = new PostgresErrors("Host=simulated;Username=sim");
+        _seats = new PostgresSeats(this, errors, Clock, line.Host.Threads);
+        _observation = new PostgresObservation(() => Listening = new ListeningEnd(this, server), errors, Clock, line.Host.Threads);
+        _observers = new Observations(Kind, _observation.WatchOf);
         line.Broke += ConnectionBroke;
     }
 
@@ -35,6 +33,8 @@ internal sealed class SessionClient : StoreClient, ISeatServer
 
     /// <summary>As the server knows it: a listening session is open.</summary>
     public bool Listens { get; set; }
+
+    public ListeningEnd? Listening { get; private set; }
 
     public override ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
         _seats.AcquireAsync(candidacy, cancellationToken);
@@ -53,39 +53,8 @@ internal sealed class SessionClient : StoreClient, ISeatServer
     public override async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
         await AskAsync("leave", () => _server.Tables.MembersOf(election).Remove(id), LongestWait, cancellationToken);
 
-    public override async IAsyncEnumerable<Sighting> ObserveAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var bell = new Bell(Clock, TimeSpan.FromSeconds(1));
-        var told = false;
-        Sighting? last = null;
-        bell.OnRing = () => told = true;
-        _observers.Add((election, bell));
-        try
-        {
-            while (true)
-            {
-                // What is told from now on may be newer than the answer.
-                told = false;
-                var (row, held) = await AskAsync("look", () => LookAndListen(election), LongestWait, cancellationToken);
-                var sighting = SightingOf(row, held);
-                if (sighting.Leader is not null || last is not { Leader: null } free || free.Released != sighting.Released)
-                {
-                    last = sighting;
-                    yield return sighting;
-                }
-
-                var poll = row is null || row.Lease / 2 > s_longestPoll ? s_longestPoll : row.Lease / 2;
-                var pollAt = Clock.After(poll < s_shortestPoll ? s_shortestPoll : poll);
-                await bell.WaitAsync(() => told ? long.MinValue : pollAt, cancellationToken);
-                if (!Line.IsUp)
-                    throw new StoreUnavailableException("the listening connection broke");
-            }
-        }
-        finally
-        {
-            _observers.Remove((election, bell));
-        }
-    }
+    public override IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
+        _observers.ObserveAsync(election, cancellationToken);
 
     public async Task<ISeatSession> OpenAsync(Candidacy first, CancellationToken cancellationToken)
     {
@@ -100,18 +69,10 @@ internal sealed class SessionClient : StoreClient, ISeatServer
         return end;
     }
 
-    public void Listen(Action<string> free) => _free = free;
+    public void Listen(Action<string> free) => _observation.Listen(free);
 
     public Task LongerLeaseAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) =>
         throw new NotSupportedException("No history makes a lease longer.");
-
-    public void HearNotification(string election)
-    {
-        foreach (var (_, bell) in _observers.Where(o => o.Election == election).ToArray())
-            bell.Ring();
-    }
-
-    public void HearFree(string election) => _free?.Invoke(election);
 
     /// <summary>The server ended a session.</summary>
     public void HearEnded(int pid)
@@ -153,25 +114,10 @@ internal sealed class SessionClient : StoreClient, ISeatServer
         }
     }
 
-    private (TermRow? Row, bool IsHeld) LookAndListen(string election)
-    {
-        Listens = true;
-        return _server.LookAt(election);
-    }
-
-    private Sighting SightingOf(TermRow? row, bool held)
-    {
-        if (row is null)
-            return new Sighting(null, Clock.GetTimestamp());
-        var leader = held && !row.Released ? new Leader(row.Id.NodeId, row.Id.Incarnation, row.Address, row.Token, row.Since) : null;
-        return new Sighting(leader, Clock.After(row.Lease), row.Released);
-    }
-
     private void ConnectionBroke()
     {
         foreach (var end in _open.ToArray())
             end.End();
-        foreach (var (_, bell) in _observers.ToArray())
-            bell.Ring();
+        Listening?.End();
     }
 }

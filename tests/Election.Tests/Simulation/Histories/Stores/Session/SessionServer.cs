@@ -332,7 +332,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
             if (!client.Owner.Weather.IsFair && _dice.Hits(0.2))
                 continue;
             if (client.Listens)
-                client.Owner.Tell(isFree ? () => client.HearFree(election) : () => client.HearNotification(election));
+                client.Owner.Tell(() => client.Listening?.Hear(election, isFree));
         }
     }
 

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Postgres;
 internal sealed record WaiterChange(Candidacy Who, bool Waits);
 
 /// <summary>What other processes are still to be told: who waits here, and which seats have changed.</summary>
-internal sealed class SeatNews(TimeProvider clock)
+internal sealed class SeatOutbox(TimeProvider clock)
 {
     /// <summary>Not at once: those who are told would take the processor from the new leader.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(10);

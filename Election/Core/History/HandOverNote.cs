@@ -12,27 +12,27 @@ namespace AspireElection.History;
 /// <param name="Reason">Why it ends, in the words of <see cref="Transition.Reason"/>.</param>
 /// <param name="At">When its work was told to stop, by its leader's wall clock; for people.</param>
 /// <param name="DrainMs">How long the work then took, in milliseconds; null while that is not known.</param>
-internal sealed record HandoverNote(long Term, string Node, string Reason, DateTimeOffset At, double? DrainMs = null)
+internal sealed record HandOverNote(long Term, string Node, string Reason, DateTimeOffset At, double? DrainMs = null)
 {
     /// <summary>Where what is said at the signal stands in the ledger; each leader's takes the place of the one before.</summary>
-    public const string Key = ILedger.HandoverKey;
+    public const string Key = ILedger.HandOverKey;
 
     /// <summary>What is said at the end: beside the first, because both may be on their way at once and arrive in any order.</summary>
     public const string EndKey = Key + "/end";
 
     /// <summary>The newest that anybody has left, and of one term the one that knows more.</summary>
-    public static HandoverNote? Newest(IReadOnlyDictionary<string, string> written) =>
-        ((string[])[Key, EndKey]).Where(written.ContainsKey).Select(k => FromJson(written[k])).OfType<HandoverNote>()
+    public static HandOverNote? Newest(IReadOnlyDictionary<string, string> written) =>
+        ((string[])[Key, EndKey]).Where(written.ContainsKey).Select(k => FromJson(written[k])).OfType<HandOverNote>()
         .OrderBy(f => f.Term).ThenBy(f => f.DrainMs is not null).LastOrDefault();
 
-    public string ToJson() => JsonSerializer.Serialize(this, HandoverNoteJson.Default.HandoverNote);
+    public string ToJson() => JsonSerializer.Serialize(this, HandOverNoteJson.Default.HandOverNote);
 
     /// <summary>Null for what is none.</summary>
-    public static HandoverNote? FromJson(string json)
+    public static HandOverNote? FromJson(string json)
     {
         try
         {
-            return JsonSerializer.Deserialize(json, HandoverNoteJson.Default.HandoverNote);
+            return JsonSerializer.Deserialize(json, HandOverNoteJson.Default.HandOverNote);
         }
         catch (JsonException)
         {
@@ -43,5 +43,5 @@ internal sealed record HandoverNote(long Term, string Node, string Reason, DateT
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-[JsonSerializable(typeof(HandoverNote))]
-internal sealed partial class HandoverNoteJson : JsonSerializerContext;
+[JsonSerializable(typeof(HandOverNote))]
+internal sealed partial class HandOverNoteJson : JsonSerializerContext;
