@@ -62,8 +62,10 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
     {
         try
         {
+            // A heartbeat may hear of the newcomer while the store is asked.
+            var before = Members;
             var now = await with.Store.ListAsync(with.Election, CancellationToken.None).Within(Times.RetryPeriod, Clock);
-            return now.Any(m => m.Id != self && m.Role != Role.Observer && Members.All(known => known.Id != m.Id));
+            return now.Any(m => m.Id != self && m.Role != Role.Observer && before.All(known => known.Id != m.Id));
         }
         catch (Exception exception)
         {
