@@ -18,6 +18,9 @@ internal sealed class Ticker
     /// <summary>From so many waits on they need not be exact.</summary>
     private const int Many = 100;
 
+    /// <summary>Thousands of requests at once would outlive a garbage collection, and double its cost.</summary>
+    private const int MostTogether = 128;
+
     private readonly TimeProvider _clock;
     private readonly SleeperHeap _line = new();
     private ITimer? _timer;
@@ -77,7 +80,7 @@ internal sealed class Ticker
             _looksAt = long.MaxValue;
             var (now, areMany) = (_clock.GetTimestamp(), _line.Count >= Many);
             // Early only beside one whose time has come: a mere look at the clock must not shorten everybody's period.
-            while (_line.First is { } first && now >= (areMany && over is not null ? first.Earliest : first.Due))
+            while (_line.First is { } first && now >= (areMany && over?.Count < MostTogether ? first.Earliest : first.Due))
             {
                 _line.Remove(first);
                 (over ??= []).Add(first);

@@ -8,6 +8,7 @@ internal sealed record Group(string Store, string[] Others, params (string What,
 {
     private const string Members = "An election knows its members and its past, a lock only its key.";
     private const string Term = "There the lock is all. Here the new leader also commits its term, from which its fencing token comes.";
+    private const string Ends = "Most of it passes before the lock is free: the system clears away a larger process, and the server ends three sessions instead of one. Then the new leader commits its term.";
     private const string Job = "Here the next leader takes the seat and reads the state of the job before it runs it.";
     private const string Heartbeat = "Here a follower says that it is there, and hears who else is.";
     private const string Watches = "There a Lease is only renewed. Here each election also watches its Lease and its members.";
@@ -26,13 +27,13 @@ internal sealed record Group(string Store, string[] Others, params (string What,
             (Names.Memory(Names.Redis), Members)),
         new(Names.Postgres, [Names.Lock, Names.ToldLock],
             (Names.Resigned, Term),
-            (Names.Killed, Term),
+            (Names.Killed, Ends),
             (Names.Requests, $"It waits without a word, and does not notice a line that was cut in silence. {Heartbeat}"),
             (Names.Processor(Names.Postgres), "It does next to nothing while it holds a lock, and so goes on believing behind a line that was cut in silence. Here a leader proves again and again that it still leads."),
             (Names.Memory(Names.Postgres), Members)),
         new(Names.Postgres, [Names.BareLock],
             (Names.Resigned, Term),
-            (Names.Killed, Term),
+            (Names.Killed, Ends),
             (Names.KilledOfMany, "There one statement takes 2,000 locks and writes nothing. Here 2,000 terms are committed, and each leader is told of its own."))
         {
             Title = "PostgreSQL, beside the least it can take",

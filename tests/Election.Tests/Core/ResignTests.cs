@@ -34,6 +34,19 @@ public sealed class ResignTests
     });
 
     [Fact]
+    public void A_resigned_leader_stands_back_for_a_newcomer_that_its_heartbeat_hears_of_first() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new Nodes(world);
+        var (leader, way) = await nodes.LeaderAsync("node-1");
+        await world.PassAsync(TimeSpan.FromMilliseconds(100));
+        await nodes.Store.HeartbeatAsync(new Member(Nodes.Election, new CandidateId("node-2", "new"), Role.Follower, 0, null, 0), CancellationToken.None);
+        way.ListWaitsFor = Task.Delay(TimeSpan.FromMilliseconds(100), world.Clock);
+        await leader.ResignAsync();
+        await world.PassAsync(TimeSpan.FromSeconds(1));
+        Assert.False(leader.IsLeader);
+    });
+
+    [Fact]
     public void A_drain_is_cut_at_its_limit() => SimulatedWorld.Run(async world =>
     {
         var cutAt = 0L;

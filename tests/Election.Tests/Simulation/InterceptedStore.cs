@@ -19,6 +19,8 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
 
     public Action? OnList { get; set; }
 
+    public Task ListWaitsFor { get; set; } = Task.CompletedTask;
+
     /// <summary>When set, every call fails with it.</summary>
     public Exception? Away { get; set; }
 
@@ -77,10 +79,11 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
         return Recalls is { } recalls ? new ValueTask<IReadOnlyList<Member>>(recalls(self)) : store.HeartbeatAsync(self, cancellationToken);
     }
 
-    public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
         OnList?.Invoke();
-        return store.ListAsync(election, cancellationToken);
+        await ListWaitsFor;
+        return await store.ListAsync(election, cancellationToken);
     }
 
     public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
