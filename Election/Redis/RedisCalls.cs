@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using StackExchange.Redis;
 using StackExchange.Redis.KeyspaceIsolation;
@@ -8,8 +9,17 @@ namespace AspireElection.Stores.Redis;
 /// Requests to the server, each bounded in time here: one version of the client has no bound of its own, others send
 /// what they had queued up late.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing.")]
 internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider clock)
 {
+    /// <summary>
+    /// Of requests that can wait. Thousands of elections that begin together would else make each other late, and their repeats would keep it so.
+    /// </summary>
+    private const int MostUnderWay = 256;
+
+    private static readonly TimeSpan LongestQueued = TimeSpan.FromSeconds(30);
+
+    private readonly SemaphoreSlim _room = new(MostUnderWay);
     private readonly ServerLook _look = ServerLook.Of(connection, clock);
     private bool? _isCluster;
 
@@ -34,13 +44,10 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// <param name="late">Is given an answer that arrives after the wait ended.</param>
     public ValueTask<RedisResult> SeatAsync(
         RedisScript script, string election, string me, RedisValue[] values, TimeSpan bound, CancellationToken cancellationToken, Action<RedisResult>? late = null) =>
-        AskAsync(db => db.EvaluateAsync(script, RedisKeys.Seat(election), [Prefixes(election, db.Database), me, .. values]), bound, late, cancellationToken);
+        AskAsync(db => db.EvaluateAsync(script, RedisKeys.Seat(election), [Prefixes(election, db.Database), me, .. values]), bound, cancellationToken, script.CanWait, late);
 
     public ValueTask<T> AskAsync<T>(Func<IDatabase, Task<T>> request, CancellationToken cancellationToken) =>
-        AskAsync(request, RequestBound.Longest, null, cancellationToken);
-
-    public ValueTask<T> AskAsync<T>(Func<IDatabase, Task<T>> request, TimeSpan bound, CancellationToken cancellationToken) =>
-        AskAsync(request, bound, null, cancellationToken);
+        AskAsync(request, RequestBound.Longest, cancellationToken);
 
     /// <summary>Subscribes; returns when messages are being heard, or when the client will see to it on its next connection.</summary>
     public async ValueTask SubscribeAsync(
@@ -54,8 +61,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
                 return true;
             },
             bound,
-            null,
-            cancellationToken);
+            cancellationToken,
+            canWait: true);
 
     /// <summary>Unsubscribes, some time: nobody waits for it.</summary>
     public void Unsubscribe(RedisChannel channel, Action<RedisChannel, RedisValue> heard)
@@ -100,9 +107,11 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     private IDatabase Database => KeyPrefix.Length == 0 ? connection.GetDatabase() : connection.GetDatabase().WithKeyPrefix(KeyPrefix);
 
-    private async ValueTask<T> AskAsync<T>(
-        Func<IDatabase, Task<T>> request, TimeSpan bound, Action<T>? late, CancellationToken cancellationToken)
+    public async ValueTask<T> AskAsync<T>(
+        Func<IDatabase, Task<T>> request, TimeSpan bound, CancellationToken cancellationToken, bool canWait = false, Action<T>? late = null)
     {
+        if (canWait && !await _room.WaitAsync(LongestQueued, cancellationToken))
+            throw RedisTrouble.Of(connection, _look, new TimeoutException(), LongestQueued);
         Task<T>? unanswered = null;
         try
         {
@@ -120,6 +129,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         }
         finally
         {
+            if (canWait)
+                _room.Release();
             if (unanswered is not null)
             {
                 _ = LateAsync(unanswered, late);

@@ -27,19 +27,22 @@ internal sealed class RedisScript
 
     public static RedisScript Withdraw { get; } = new("Seat", "HandOver", "Withdraw");
 
-    public static RedisScript Look { get; } = new("Seat", "Look");
+    public static RedisScript Look { get; } = new("Seat", "Look") { CanWait = true };
 
-    public static RedisScript Heartbeat { get; } = new("Seat", "Heartbeat");
+    public static RedisScript Heartbeat { get; } = new("Seat", "Heartbeat") { CanWait = true };
 
     public static RedisScript Leave { get; } = new("Seat", "HandOver", "Leave");
 
-    public static RedisScript RemoveStale { get; } = new("Seat", "RemoveStale");
+    public static RedisScript RemoveStale { get; } = new("Seat", "RemoveStale") { CanWait = true };
 
     public static RedisScript Write { get; } = new("Fence", "Write");
 
     public static RedisScript Append { get; } = new("Fence", "Append");
 
     public static RedisScript FencedSet { get; } = new("Fence", "FencedSet");
+
+    /// <summary>Whether no term depends on it, so that it may queue behind others.</summary>
+    public bool CanWait { get; private init; }
 
     public string Text { get; }
 

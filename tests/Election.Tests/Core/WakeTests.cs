@@ -46,13 +46,13 @@ public sealed class WakeTests
     });
 
     [Fact]
-    public void Of_many_waits_those_within_their_slack_end_with_the_first_and_none_before_it() => SimulatedWorld.Run(async world =>
+    public void Of_many_waits_up_to_128_within_their_slack_end_with_the_first_and_none_before_it() => SimulatedWorld.Run(async world =>
     {
         // The look at the clock after four slices is within the slack of the first.
         var (first, slack) = (world.Clock.Now + (Slice * 4.2).Ticks, (Slice / 2).Ticks);
-        var dues = Enumerable.Range(0, 1000).Select(i => first + i * TimeSpan.TicksPerMillisecond).ToList();
+        var dues = Enumerable.Range(0, 1024).Select(i => first + i * TimeSpan.TicksPerMillisecond).ToList();
         var ends = await Task.WhenAll(dues.Select(EndAsync));
-        Assert.Equal([first, first + slack + TimeSpan.TicksPerMillisecond], ends.Distinct());
+        Assert.Equal(dues.Chunk(128).Select(together => together[0]), ends.Distinct());
 
         async Task<long> EndAsync(long due)
         {

@@ -21,6 +21,23 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
+    public async Task Heartbeats_of_many_elections_queue_and_a_renewal_goes_ahead()
+    {
+        var store = await StoreAsync();
+        await TeachScriptsAsync(store);
+        await BeatAsync(store, "leader");
+        var held = await Acquire(store, Stand("leader", TimeSpan.FromMinutes(1)));
+        await Admin.ExecuteAsync("CLIENT", "PAUSE", 1000);
+        var beats = Enumerable.Range(0, 2000).Select(i => store.HeartbeatAsync(new Member($"{Election}-{i}", held.Term.Candidate, Role.Follower, 0, null, 0), Ending).AsTask()).ToList();
+        var renewal = store.RenewAsync(held.Term, TimeSpan.FromMinutes(1), Ending);
+        var lastBeat = (await Task.WhenAll(beats)).Max(members => members[0].LastHeartbeat);
+        Assert.Equal(RenewAnswer.Renewed, await renewal);
+        // Both by the server's clock.
+        var renewed = DateTimeOffset.FromUnixTimeMilliseconds((long)await Admin.ExecuteAsync("PEXPIRETIME", Key("seat"))) - TimeSpan.FromMinutes(1);
+        Assert.True(renewed < lastBeat, $"renewed at {renewed:O}, the last heartbeat at {lastBeat:O}");
+    }
+
+    [Fact]
     public async Task A_heartbeat_costs_the_server_a_part_of_the_list()
     {
         await JoinAsync(Many);
