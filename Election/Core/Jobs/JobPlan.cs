@@ -28,7 +28,9 @@ internal sealed class JobPlan
         (_run, _notes, _held, _clock, _runs) = (run, notes, held, clock, [.. runs]);
         var schedule = Job.Schedule;
         _state = written ?? new JobState { Job = Job.Name, Schedule = schedule.ToString() };
-        if (_state.State == "running")
+        if (_state.State == "running" && RunsOnce && HasSucceeded())
+            (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { DoneVersion = schedule.Version, Interrupted = 0 }, true);
+        else if (_state.State == "running")
             TakeAsInterrupted();
         if (schedule.Version is { } version && version == _state.DoneVersion)
         {
@@ -215,6 +217,10 @@ internal sealed class JobPlan
         ? null
         : _clock.GetUtcNow() + TimeSpan.FromSeconds((timestamp - _clock.GetTimestamp()) / (double)_clock.TimestampFrequency);
 
+    /// <summary>A write that was given up may arrive after the result, and say again that the job runs. The last runs know better.</summary>
+    private bool HasSucceeded() =>
+        _runs is [.., { Outcome: JobRun.Done } last] && last.Version == Job.Schedule.Version && last.Term == _state.LastTerm && last.Started == _state.LastRun;
+
     /// <summary>Its leader did not live to write how it ended. A service that ran for long was not what ended it.</summary>
     private void TakeAsInterrupted()
     {
@@ -230,6 +236,7 @@ internal sealed class JobPlan
         Started = running.LastRun!.Value,
         Node = running.LastNode!,
         Term = running.LastTerm,
+        Version = Job.Schedule.Version,
         Outcome = end.Outcome != JobRun.Stopped ? end.Outcome : Job.Schedule.IsWhileLeading ? end.Outcome : "interrupted",
         DurationMs = Math.Round(end.Took.TotalMilliseconds, 3),
         Error = end.Text is { } error ? Cut(error, PastRun.LongestError) : null,

@@ -25,6 +25,10 @@ public sealed record PastRun
     /// <summary>Its term.</summary>
     public required long Term { get; init; }
 
+    /// <summary>The version of a job that runs once; null for other jobs, and where its leader did not write it down.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Version { get; init; }
+
     /// <summary><c>done</c>, <c>failed</c>, <c>interrupted</c> when its leader was stopped, killed or cut off, or <c>stopped</c> for a service that ended with its leadership.</summary>
     public required string Outcome { get; init; }
 
@@ -36,7 +40,7 @@ public sealed record PastRun
 
     internal static string ToJson(IReadOnlyList<PastRun> runs) => JsonSerializer.Serialize(runs, PastRunsJson.Default.IReadOnlyListPastRun);
 
-    /// <summary>None for what cannot be read: they are only shown.</summary>
+    /// <summary>None for what cannot be read: at worst a job runs again.</summary>
     internal static IReadOnlyList<PastRun> FromJson(string? json)
     {
         try

@@ -25,6 +25,25 @@ public sealed class JobsTests
         Assert.Equal(("done", 1L, "node-1"), (state.State, state.Runs, state.LastNode));
     });
 
+    [Theory]
+    [InlineData("1", false)]
+    [InlineData("0", true)]
+    [InlineData(null, true)]
+    public void A_late_write_of_its_begin_undoes_no_success_of_the_same_version(string? version, bool runsAgain) => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var (term, began) = (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
+        var result = new PastRun { Started = began, Node = "old", Term = 1, Outcome = "done", Version = version };
+        var begin = new JobState { Job = "migrations", Schedule = "once", State = "running", LastRun = began, LastTerm = 1, LastNode = "old" };
+        await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations/runs", PastRun.ToJson([result]), default);
+        await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations", begin.ToJson(), default);
+        var ran = false;
+        await nodes.LeaderAsync("node-1", Once("migrations", _ => ran = true));
+        await world.PassAsync(TimeSpan.FromSeconds(1));
+        Assert.Equal(runsAgain, ran);
+        Assert.Equal("1", Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default)).DoneVersion);
+    });
+
     [Fact]
     public void A_failing_one_shows_its_error_and_is_tried_again_until_it_succeeds() => SimulatedWorld.Run(async world =>
     {

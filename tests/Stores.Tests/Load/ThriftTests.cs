@@ -11,7 +11,7 @@ namespace AspireElection.Load;
 [Collection(FaultTestsAlone.Name)]
 public sealed class ThriftTests(ITestOutputHelper output)
 {
-    /// <summary>Of it 3.8 KB are there with .NET 10; a delegate or an iterator more in each election is 64 to 300 bytes.</summary>
+    /// <summary>Nearly all of it is there with .NET 10; a delegate or an iterator more in each election is 64 to 300 bytes.</summary>
     private const int BytesEach = 4_096;
 
     /// <summary>With all else that an election does meanwhile: 75 to 110 as a rule. A timer and a task for each slice of each wait made it 130 to 230.</summary>

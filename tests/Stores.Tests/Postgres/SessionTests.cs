@@ -1,3 +1,4 @@
+using AspireElection.Faults.Harness;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 
@@ -32,7 +33,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_silent_session_is_ended_by_the_server_after_the_lease()
+    public async Task A_seat_that_is_not_renewed_ends_after_the_lease()
     {
         var lease = TimeSpan.FromMilliseconds(600);
         var store = NewStore();
@@ -43,6 +44,17 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant, lease));
         await Until(async () => await AskAsync<long>(
             "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 node-1'") == 0, "its session is gone");
+    }
+
+    [Fact]
+    public async Task A_silent_session_is_ended_by_the_server_after_the_lease()
+    {
+        var (lease, line) = (TimeSpan.FromSeconds(2), Keep(new TcpProxy(Server.Port)));
+        var grant = await Acquire(NewStore(Through(line)), Stand("node-1", lease));
+        // Before its first renewal, and so that its process cannot give the seat back.
+        line.BlackHole();
+        await Acquire(NewStore(), Stand("node-2"));
+        Assert.True(Since(grant.AnchoredAt) >= lease, "taken while its leader still trusted in it");
     }
 
     [Fact]

@@ -37,6 +37,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(412264, StoreKind.Folder)]
     [InlineData(8800690, StoreKind.Folder)]
     [InlineData(351, StoreKind.Folder)]
+    [InlineData(2824, StoreKind.Folder)]
     [InlineData(1038, StoreKind.Queue)]
     [InlineData(1291, StoreKind.Queue)]
     [InlineData(1479, StoreKind.Queue)]
