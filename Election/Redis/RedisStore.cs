@@ -12,7 +12,7 @@ namespace AspireElection.Stores.Redis;
 /// An idle follower sends one request a lease, its heartbeat. A resigning leader hands the seat to the best waiter
 /// within milliseconds; a killed one is followed at most its remaining lease and 50 ms later, and 5 ms more for each
 /// dead waiter beyond the eighth before the first that lives. Requests are bounded by a
-/// third of the lease, those without a lease by 5 s; beyond 256 at once, those on which no term depends queue for up to 30 s. What holds over a wiped or promoted server stands in
+/// third of the lease, those without a lease by 5 s; beyond 256 at once, subscriptions, looks and heartbeats queue for up to 30 s. What holds over a wiped or promoted server stands in
 /// <see cref="Candidacy.KnownTerms"/> and <see cref="FencingToken"/>.
 /// </remarks>
 public sealed class RedisStore : IElectionStore

@@ -125,7 +125,8 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         var next = Clock.After(_said is null ? Period * with.Random.NextDouble() : Period);
         Volatile.Write(ref _turnedAt, Clock.GetTimestamp());
         // Never disposed, because it may be cancelled in the moment in which the store answers.
-        var beating = new CancellationTokenSource();
+        // Kept until one succeeds: a heartbeat that was given up may still queue, and must not follow the leave.
+        var beating = _beating ?? new CancellationTokenSource();
         Interlocked.Exchange(ref _beating, beating);
         try
         {
@@ -147,6 +148,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
             _members.Hear(members, Period * 2);
             with.Node.MembersHeard();
             var removed = Removes ? await _removal.RunAsync(isDue, _turnedAt, beating.Token) : 0;
+            _beating = null;
             // This node's own list shows it at once, those of others with their next heartbeats.
             if (removed > 0)
                 return Clock.GetTimestamp();
@@ -161,10 +163,6 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         {
             with.Health.Failed(exception);
             return Clock.After(Times.RetryPeriod);
-        }
-        finally
-        {
-            _beating = null;
         }
     }
 

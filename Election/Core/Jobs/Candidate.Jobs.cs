@@ -66,9 +66,10 @@ public sealed partial class Candidate
                 return (false, false);
             if (state.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal))
                 throw new InvalidOperationException($"The job '{job.Name}' of election '{Election}' was {state.State}");
+            var runs = PastRun.FromJson(written.GetValueOrDefault(key + PastRun.KeySuffix));
             var succeeded = job.Schedule.Version is { } version
-                ? state.DoneVersion == version
-                : PastRun.FromJson(written.GetValueOrDefault(key + PastRun.KeySuffix)) is [.., { Outcome: JobRun.Done }];
+                ? state.DoneVersion == version || state.HidesSuccess(version, runs)
+                : runs is [.., { Outcome: JobRun.Done }];
             return (succeeded, state.State == "running");
         }
         catch (StoreUnavailableException)

@@ -28,8 +28,8 @@ internal sealed class JobPlan
         (_run, _notes, _held, _clock, _runs) = (run, notes, held, clock, [.. runs]);
         var schedule = Job.Schedule;
         _state = written ?? new JobState { Job = Job.Name, Schedule = schedule.ToString() };
-        if (_state.State == "running" && RunsOnce && HasSucceeded())
-            (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { DoneVersion = schedule.Version, Interrupted = 0 }, true);
+        if (schedule.Version is { } wanted && _state.HidesSuccess(wanted, runs))
+            (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { DoneVersion = wanted, LastError = null, Interrupted = 0 }, true);
         else if (_state.State == "running")
             TakeAsInterrupted();
         if (schedule.Version is { } version && version == _state.DoneVersion)
@@ -216,10 +216,6 @@ internal sealed class JobPlan
     private DateTimeOffset? WallOf(long timestamp) => timestamp == long.MaxValue
         ? null
         : _clock.GetUtcNow() + TimeSpan.FromSeconds((timestamp - _clock.GetTimestamp()) / (double)_clock.TimestampFrequency);
-
-    /// <summary>A write that was given up may arrive after the result, and say again that the job runs. The last runs know better.</summary>
-    private bool HasSucceeded() =>
-        _runs is [.., { Outcome: JobRun.Done } last] && last.Version == Job.Schedule.Version && last.Term == _state.LastTerm && last.Started == _state.LastRun;
 
     /// <summary>Its leader did not live to write how it ended. A service that ran for long was not what ended it.</summary>
     private void TakeAsInterrupted()

@@ -96,6 +96,10 @@ public sealed record JobState
         Runs = Runs + 1,
     };
 
+    /// <summary>A write that was given up may arrive after the result of a job that runs once. Its last runs then know better than this.</summary>
+    internal bool HidesSuccess(string version, IReadOnlyList<PastRun> runs) => DoneVersion != version
+        && runs is [.., { Outcome: JobRun.Done } last] && last.Version == version && last.Term == LastTerm && last.Started >= LastRun;
+
     internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
 
     /// <summary>

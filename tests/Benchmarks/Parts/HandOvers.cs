@@ -13,7 +13,7 @@ internal sealed class HandOvers : IPart
 
     public bool IsQuick => true;
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(run.Quick ? 20 : 300);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(run.Quick ? 20 : 380);
 
     public async Task MeasureAsync(Run run)
     {
@@ -29,9 +29,10 @@ internal sealed class HandOvers : IPart
         await told.ByTurnsAsync(Pairs([.. postgres, await Elector.BareLockAsync(run.Servers)]));
         await new Contest(run, TimeSpan.FromSeconds(50)) { WarmUp = WarmUp, Period = TimeSpan.FromSeconds(1) }.ByTurnsAsync(Pairs(redis));
         await new Contest(run, TimeSpan.FromSeconds(15)) { WarmUp = WarmUp }.ByTurnsAsync(Pairs(etcd, Elector.OnQuorum(run.Servers), Elector.OnFiles(run.Servers)));
-        var slow = new Contest(run, TimeSpan.FromSeconds(55)) { WarmUp = 1, Settling = TimeSpan.FromSeconds(1), Period = TimeSpan.FromSeconds(2) };
-        await slow.ByTurnsAsync(Pairs(await Elector.OfJobsAsync(run.Servers)));
-        await slow.ByTurnsAsync(Pairs(await Elector.OnKubernetesAsync(run)));
+        await Slow(TimeSpan.FromSeconds(55)).ByTurnsAsync(Pairs(await Elector.OfJobsAsync(run.Servers)));
+        await Slow(TimeSpan.FromSeconds(130)).ByTurnsAsync(Pairs(await Elector.OnKubernetesAsync(run)));
+
+        Contest Slow(TimeSpan limit) => new(run, limit) { WarmUp = 1, Settling = TimeSpan.FromSeconds(1), Period = TimeSpan.FromSeconds(2) };
     }
 
     private static IEnumerable<Pair> Pairs(params Elector[] electors) => electors.Select(e => new Pair(e, Names.Resigned));

@@ -9,7 +9,7 @@ internal sealed class SilentLeaders : IPart
 {
     public string Name => "silent-leaders";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(155);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(185);
 
     public async Task MeasureAsync(Run run)
     {
@@ -18,7 +18,7 @@ internal sealed class SilentLeaders : IPart
             .. await Elector.OnRedisAsync(run.Servers), .. await Elector.OfJobsAsync(run.Servers), .. await Elector.OnKubernetesAsync(run),
             await Elector.OnEtcdAsync(run.Servers), Elector.OnQuorum(run.Servers),
         ];
-        await new Contest(run, TimeSpan.FromSeconds(130)) { Settling = TimeSpan.FromSeconds(1), Period = Elector.Lease / 2 }
+        await new Contest(run, TimeSpan.FromSeconds(160)) { Settling = TimeSpan.FromSeconds(1), Period = Elector.Lease }
             .TogetherAsync(all.Select(e => new Pair(e, Names.Killed)));
     }
 }

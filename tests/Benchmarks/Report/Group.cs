@@ -8,7 +8,7 @@ internal sealed record Group(string Store, string[] Others, params (string What,
 {
     private const string Members = "An election knows its members and its past, a lock only its key.";
     private const string Term = "There the lock is all. Here the new leader also commits its term, from which its fencing token comes.";
-    private const string Ends = "Most of it passes before the lock is free: the system clears away a larger process, and the server ends three sessions instead of one. Then the new leader commits its term.";
+    private const string Ends = "Before the lock is free, the system clears away a larger process, and the server ends three sessions instead of one. Then the new leader commits its term.";
     private const string Job = "Here the next leader takes the seat and reads the state of the job before it runs it.";
     private const string Heartbeat = "Here a follower says that it is there, and hears who else is.";
     private const string Watches = "There a Lease is only renewed. Here each election also watches its Lease and its members.";

@@ -29,7 +29,7 @@ internal static class MachineFacts
 
     /// <summary>What others elect with, and its version.</summary>
     private static IEnumerable<KeyValuePair<string, string>> Peers() =>
-        from peer in new[] { typeof(PostgresDistributedLock), typeof(RedisDistributedLock), typeof(RedLockFactory), typeof(IScheduler), typeof(BackgroundJobServer), typeof(IKubernetes) }
+        from peer in new[] { typeof(PostgresDistributedLock), typeof(RedisDistributedLock), typeof(RedLockFactory), typeof(IScheduler), typeof(BackgroundJobServer), typeof(Hangfire.PostgreSql.PostgreSqlStorage), typeof(IKubernetes) }
         let name = peer.Assembly.GetName()
         let version = peer.Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]
         select KeyValuePair.Create(name.Name!, version ?? name.Version!.ToString(3));
