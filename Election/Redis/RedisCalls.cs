@@ -25,6 +25,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     public TimeProvider Clock => clock;
 
+    public ServerClock ServerClock { get; } = new(clock);
+
     /// <summary>Before the names of all keys and channels.</summary>
     public string KeyPrefix { get; set; } = "";
 

@@ -5,7 +5,11 @@
 --   have been granted by a request from before the wipe, to somebody who knew nothing.
 -- orphan: the token of a term of this very incarnation whose grant nobody heard of. It is named, so that the late
 --   copy of an abandoned request cannot take the seat from a newer term of the same candidate.
+-- latest: the server's time in microseconds after which nobody waits for the answer; 0 where that is not known. A server
+--   that stood still serves what was given up long ago, and such a term would keep everybody out for a lease.
 local priority, lease, seen, known, orphan, address = ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8]
+local latest, now = tonumber(ARGV[9]), microseconds()
+if latest > 0 and now > latest then return {'late'} end
 
 local held = redis.call('GET', seat)
 local mine = held == 'reserved:' .. me or (orphan ~= '0' and held == orphan .. ':' .. me)
@@ -17,7 +21,6 @@ for number in string.gmatch(known, '%d+') do
   if released ~= token and not (first <= token and released > token) then over = false end
 end
 if over and (mine or not held) then
-  local now = microseconds()
   -- Two records of the last token: either of them may have been evicted.
   local stored = tonumber(redis.call('HGET', term, 'token') or '0')
   local fenced = tonumber(string.match(redis.call('GET', fence) or '', '^%d+') or '0')
@@ -36,4 +39,4 @@ end
 -- A seat without an end (somebody ran PERSIST on it) would never be free again.
 if held and redis.call('PTTL', seat) < 0 then redis.call('PEXPIRE', seat, lease) end
 redis.call('ZADD', line, -tonumber(priority), me)
-return {whole(redis.call('ZRANK', line, me)), unpack(state())}
+return {whole(redis.call('ZRANK', line, me)), whole(now), unpack(state())}

@@ -17,6 +17,7 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
     private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
     private volatile bool _reconnected;
     private LeaderWatch? _leaderWatch;
+    private bool _wasLate;
 
     /// <summary>The seat is asked for on the very thread that heard of the turn.</summary>
     public Wake Wake { get; } = new(clock, candidacy.LeaseDuration / 10, onTheSpot: true);
@@ -47,10 +48,20 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         RedisValue[] values =
         [
             candidacy.Priority, SeatState.Milliseconds(candidacy.LeaseDuration), candidacy.HighestToken, string.Join(',', known),
-            orphan, candidacy.Address ?? string.Empty,
+            orphan, candidacy.Address ?? string.Empty, _wasLate ? 0 : calls.ServerClock.At(sentAt, _bound),
         ];
         var answer = (string[])(await calls.SeatAsync(
             RedisScript.Acquire, candidacy.Election, _me, values, _bound, cancellationToken, GiveBack))!;
+        _wasLate = answer is ["late"];
+        if (_wasLate)
+        {
+            // It was answered in time: the server's clock has jumped, or it is another server.
+            _next.Now();
+            return null;
+        }
+
+        // A refusal tells the time; a token is never below it.
+        calls.ServerClock.Hear(long.Parse(answer[1], CultureInfo.InvariantCulture), sentAt);
         if (GrantedTerm(answer) is { } term)
         {
             if (history is not null)
@@ -59,7 +70,7 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         }
 
         var rank = int.Parse(answer[0], CultureInfo.InvariantCulture);
-        _next.Refused(SeatState.Parse(answer[1..], _next.Seat), sentAt, orphan, rank);
+        _next.Refused(SeatState.Parse(answer[2..], _next.Seat), sentAt, orphan, rank);
         return null;
     }
 

@@ -9,13 +9,28 @@ namespace AspireElection.Stores.Tests.Redis;
 public sealed class OrphanTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
+    public async Task A_request_that_is_served_after_it_was_given_up_is_granted_nothing()
+    {
+        var (store, lease) = (await StoreAsync(), TimeSpan.FromSeconds(2));
+        await TeachScriptsAsync(store);
+        var held = await Acquire(store, Stand("leader", lease));
+        var waiting = Campaign(store, Stand("follower", lease));
+        await UntilWaiting(1);
+        await Admin.ExecuteAsync("CLIENT", "PAUSE", 4500);
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
+        await AnsweredAsync([store]);
+        Assert.Equal(held.Term.Token, (long)await Admin.HashGetAsync(Key("term"), "token"));
+    }
+
+    [Fact]
     public async Task A_late_grant_of_an_abandoned_attempt_neither_leads_nor_ends_the_reclaimed_term()
     {
         var (own, admin) = await AnotherServerAsync();
-        var store = await StoreAsync(own.ConnectionString);
-        await TeachScriptsAsync(store);
+        await TeachScriptsAsync(await StoreAsync(own.ConnectionString));
         for (var round = 0; round < 5; round++)
         {
+            // A new one: who knows the server's clock is granted nothing late.
+            var store = await StoreAsync(own.ConnectionString);
             var candidacy = Stand($"node-{round}", TimeSpan.FromSeconds(1));
             await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
             await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, candidacy));
@@ -40,7 +55,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
         Assert.True(reclaimed.Term.Token > orphan.Term.Token);
 
         var calls = new RedisCalls(await ConnectAsync(), BootClock.Instance);
-        RedisValue[] late = [0, 60_000, 0, 0, orphan.Term.Token, ""];
+        RedisValue[] late = [0, 60_000, 0, 0, orphan.Term.Token, "", 0];
         var answer = (string[])(await calls.SeatAsync(RedisScript.Acquire, Election, candidacy.Id.ToString(), late, Bound, Ending))!;
 
         Assert.NotEqual("granted", answer[0]);
