@@ -161,7 +161,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         }
         catch (Exception exception)
         {
-            with.Health.Failed(exception);
+            with.Health.Failed(exception, isHeartbeat: true);
             return Clock.After(Times.RetryPeriod);
         }
     }

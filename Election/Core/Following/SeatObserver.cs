@@ -129,7 +129,7 @@ internal sealed class SeatObserver(ElectionContext with)
             {
                 await foreach (var sighting in with.Store.ObserveAsync(with.Election, stopping))
                 {
-                    with.Health.Reached();
+                    with.Health.Read();
                     _pause.Reset();
                     Take(sighting);
                 }

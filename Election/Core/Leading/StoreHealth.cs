@@ -12,6 +12,7 @@ internal sealed class StoreHealth(ElectionContext with)
     private long _nextReminder;
     private long _failedAt = long.MinValue;
     private string? _trouble;
+    private bool _failsHeartbeats;
 
     /// <summary>What is wrong, in one line; null while the store answers.</summary>
     public string? Trouble
@@ -48,7 +49,7 @@ internal sealed class StoreHealth(ElectionContext with)
         {
             if (_trouble is not null)
             {
-                _trouble = null;
+                (_trouble, _failsHeartbeats) = (null, false);
                 ElectionLog.StoreIsBack(with.Logger, Store, with.Election, with.Clock.GetElapsedTime(_lastReached).TotalSeconds);
             }
 
@@ -56,10 +57,21 @@ internal sealed class StoreHealth(ElectionContext with)
         }
     }
 
-    public void Failed(Exception exception)
+    /// <summary>The seat was seen. That ends no outage while heartbeats fail: a replica, or a server with a full disk, can still be read.</summary>
+    public void Read()
     {
         lock (this)
         {
+            if (!_failsHeartbeats)
+                Reached();
+        }
+    }
+
+    public void Failed(Exception exception, bool isHeartbeat = false)
+    {
+        lock (this)
+        {
+            _failsHeartbeats |= isHeartbeat;
             var first = _trouble is null;
             Interlocked.Exchange(ref _failedAt, with.Clock.GetTimestamp());
             _trouble = Describe(exception);

@@ -260,6 +260,21 @@ public sealed class ObservingTests
     });
 
     [Fact]
+    public void A_store_that_can_only_be_read_is_away_until_it_takes_heartbeats_again() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new Nodes(world);
+        await nodes.LeaderAsync("node-1");
+        var (candidate, way) = nodes.New("node-2");
+        way.Recalls = _ => throw new StoreUnavailableException("redis is a replica.");
+        await candidate.StartAsync();
+        await world.PassAsync(Nodes.Lease * 3);
+        Assert.Equal("node-1", candidate.Leader?.NodeId);
+        Assert.InRange(candidate.StoreOutage, Nodes.Lease * 2, Nodes.Lease * 3);
+        way.Recalls = null;
+        await world.UntilAsync(() => candidate.StoreTrouble is null, Nodes.Lease / 2, "the store is back");
+    });
+
+    [Fact]
     public void Members_that_a_store_only_remembers_are_no_answer_of_its_server() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);

@@ -190,9 +190,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await using var candidate = new Candidate(
             Election, Store(await ConnectAsync(AddressOf(_replica.Port))), new ElectionOptions { NodeId = "node-1", LeaseDuration = Lease });
         await candidate.StartAsync();
-        await Until(() => candidate.StoreTrouble is not null, "it is refused");
+        await Until(() => candidate.StoreTrouble?.Contains("replica", StringComparison.Ordinal) == true, "it is refused, and says why");
         Assert.False(candidate.IsLeader);
-        Assert.Contains("replica", candidate.StoreTrouble, StringComparison.Ordinal);
         await _replicaAdmin.ExecuteAsync("REPLICAOF", "NO", "ONE");
         await Until(() => candidate.IsLeader, "it leads on the promoted server");
     }
