@@ -61,6 +61,9 @@ internal sealed class LastLeader(ElectionContext with)
     {
         if (_leader is null)
             return new Succession { Released = givenBack ?? _released };
+        // News of a renewal that came late makes a lease seem longer than it was. Who renews never comes so near to its end.
+        if (givenBack is null && !_released && grantedAt < _trustEndsAt && _trustEndsAt - grantedAt < NearTheEnd)
+            _trustEndsAt = Math.Max(_heardAt, grantedAt - Margin);
         // A store gives a seat away early only where it knows that its holder has left it, or has been silent for too long.
         var endedAt = _endedAt ?? (grantedAt < _trustEndsAt ? grantedAt : null);
         var wasCut = !_sawEnd && !(givenBack ?? (_released || _endedAt is null));
@@ -78,6 +81,8 @@ internal sealed class LastLeader(ElectionContext with)
 
     /// <summary>By which the end of one lease may differ each time that it is told, and more.</summary>
     private long Rounding => TimeSpan.FromMilliseconds(50).ToTicksOf(Clock);
+
+    private long NearTheEnd => ((with.Times.Trust - with.Times.RenewPeriod) / 2).ToTicksOf(Clock);
 
     private long Margin => with.Times.Margin.ToTicksOf(Clock);
 }

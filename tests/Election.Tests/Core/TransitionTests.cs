@@ -2,6 +2,7 @@ using AspireElection.History;
 using AspireElection.Jobs;
 using AspireElection.Tests.Jobs;
 using AspireElection.Tests.Simulation;
+using AspireElection.Timing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -77,6 +78,27 @@ public sealed class TransitionTests
         Assert.Equal(Nodes.Trust.TotalMilliseconds, passed.Steps[0].Ms, 1.0);
         Assert.InRange(passed.LeaderlessMs!.Value, 1000, 1100);
         Assert.True(passed.IsAtLeast);
+    });
+
+    [Fact]
+    public void A_silence_is_told_also_by_who_heard_of_the_last_renewal_late() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new Nodes(world);
+        var (first, second) = (New(world, nodes, "node-1"), New(world, nodes, "node-2"));
+        var late = (Nodes.Lease / 5).ToTicksOf(world.Clock);
+        second.Way.OnObserve = seen => seen.Where(s => s.Leader is not null).Select(s => s with { EndsAt = s.EndsAt + late });
+        // As on Redis, whose grants say nothing of the term before.
+        second.Way.OnAcquire = async acquire => await acquire() with { GivenBack = null };
+        await first.Candidate.UntilLeadingAsync();
+        await second.Candidate.StartAsync();
+        await world.PassAsync(Soon);
+        first.Way.Away = new StoreUnavailableException("away");
+        await world.UntilAsync(() => second.Candidate.IsLeader, Nodes.Lease * 2, "the second leads");
+        await world.PassAsync(Soon);
+
+        var passed = (await ReadAsync(nodes))[^1];
+        Assert.Equal(("expired", "silence", true), (passed.Reason, passed.Steps[0].Name, passed.IsAtLeast));
+        Assert.InRange(passed.LeaderlessMs!.Value, 1000, 1100);
     });
 
     [Fact]
