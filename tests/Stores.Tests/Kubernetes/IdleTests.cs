@@ -10,7 +10,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
     [Fact]
     public async Task An_idle_follower_sends_one_request_a_lease_and_a_leader_one_a_renewal()
     {
-        var lease = TimeSpan.FromSeconds(1);
+        var lease = TimeSpan.FromSeconds(2);
         await using var ofLeader = new CountingLine(Server.Port);
         await using var ofFollower = new CountingLine(Server.Port);
         await using var leader = Candidate("leader", lease, Store(ofLeader.Port));
@@ -40,7 +40,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
     [Fact]
     public async Task A_leader_that_sends_no_heartbeats_is_there_for_the_others_and_hears_of_them()
     {
-        var lease = TimeSpan.FromSeconds(1);
+        var lease = TimeSpan.FromSeconds(3);
         await using var leader = Candidate("leader", lease);
         await leader.StartAsync();
         await leader.UntilLeadingAsync().WaitAsync(Bound);
