@@ -28,6 +28,9 @@ internal sealed class HeardSeat(TimeProvider clock)
         {
             if (_state is { } last && _heardAt >= askedAt && IsOlder(state, last))
                 return false;
+            // Who lines up is told in no message: an answer that overtook this one knows the line better.
+            if (askedAt == long.MinValue && _state is { } answer && (state.Token, state.Number) == (answer.Token, answer.Number))
+                state = state with { Waiting = answer.Waiting, Line = answer.Line };
             (_state, _heardAt, _endsAt) = (state, now, now + state.Left.ToTicksOf(clock));
             return true;
         }

@@ -30,6 +30,16 @@ public sealed class NextTryTests
     }
 
     [Fact]
+    public void A_message_that_the_refusal_overtook_takes_nobody_out_of_the_line()
+    {
+        var granted = Seat(SeatKind.Held, "other#2", 1) with { Waiting = 0, Line = [] };
+        _next.Begin();
+        _next.Refused(granted with { Waiting = 1, Line = [s_me.ToString()] }, _clock.Now, 0, 0);
+        _next.Told(granted);
+        Assert.Equal([s_me.ToString()], _next.Seat!.Line);
+    }
+
+    [Fact]
     public void A_turn_that_is_told_after_the_refusal_is_taken_at_once()
     {
         _next.Begin();
