@@ -1,8 +1,9 @@
 namespace AspireElection.Faults;
 
 /// <summary>
-/// Faults mostly wait for leases. So three of them happen side by side, each with a cluster of its own, once all else has run
-/// (<see cref="Stores.Tests.Servers.LongestFirst"/>): with more, the starts of their processes would make each other late.
+/// Faults mostly wait for leases. So lanes of them run side by side, each with a cluster of its own, once all else has run
+/// (<see cref="Stores.Tests.Servers.LongestFirst"/>). Two at a time (<c>xunit.runner.json</c>): with more, the starts of their processes would
+/// make each other late.
 /// </summary>
 internal static class FaultLanes
 {
