@@ -138,6 +138,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
             var said = with.Node.Self();
             var sent = Clock.GetTimestamp();
             var members = await with.Store.HeartbeatAsync(said, beating.Token).Within(Times.MembersBound, Clock, beating.Token);
+            with.Health.HeartbeatEnded(wasRefused: false);
             if (members is not RecalledMembers)
             {
                 Volatile.Write(ref _roundTripTicks, Clock.GetElapsedTime(sent).Ticks);
@@ -161,7 +162,8 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         }
         catch (Exception exception)
         {
-            with.Health.Failed(exception, isHeartbeat: true);
+            with.Health.HeartbeatEnded(wasRefused: exception is StoreUnavailableException);
+            with.Health.Failed(exception);
             return Clock.After(Times.RetryPeriod);
         }
     }

@@ -62,7 +62,7 @@ internal sealed class LastLeader(ElectionContext with)
         if (_leader is null)
             return new Succession { Released = givenBack ?? _released };
         // News of a renewal that came late makes a lease seem longer than it was. Who renews never comes so near to its end.
-        if (givenBack is null && !_released && grantedAt < _trustEndsAt && _trustEndsAt - grantedAt < NearTheEnd)
+        if (givenBack is null && !_released && with.Health.FailedAt < _heardAt && grantedAt < _trustEndsAt && _trustEndsAt - grantedAt < NearTheEnd)
             _trustEndsAt = Math.Max(_heardAt, grantedAt - Margin);
         // A store gives a seat away early only where it knows that its holder has left it, or has been silent for too long.
         var endedAt = _endedAt ?? (grantedAt < _trustEndsAt ? grantedAt : null);

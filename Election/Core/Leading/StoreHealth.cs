@@ -12,7 +12,7 @@ internal sealed class StoreHealth(ElectionContext with)
     private long _nextReminder;
     private long _failedAt = long.MinValue;
     private string? _trouble;
-    private bool _failsHeartbeats;
+    private volatile bool _refusesHeartbeats;
 
     /// <summary>What is wrong, in one line; null while the store answers.</summary>
     public string? Trouble
@@ -49,7 +49,7 @@ internal sealed class StoreHealth(ElectionContext with)
         {
             if (_trouble is not null)
             {
-                (_trouble, _failsHeartbeats) = (null, false);
+                _trouble = null;
                 ElectionLog.StoreIsBack(with.Logger, Store, with.Election, with.Clock.GetElapsedTime(_lastReached).TotalSeconds);
             }
 
@@ -57,21 +57,19 @@ internal sealed class StoreHealth(ElectionContext with)
         }
     }
 
-    /// <summary>The seat was seen. That ends no outage while heartbeats fail: a replica, or a server with a full disk, can still be read.</summary>
+    /// <summary>The seat was seen. That ends no outage while heartbeats are refused: a replica, or a server with a full disk, can still be read.</summary>
     public void Read()
     {
-        lock (this)
-        {
-            if (!_failsHeartbeats)
-                Reached();
-        }
+        if (!_refusesHeartbeats)
+            Reached();
     }
 
-    public void Failed(Exception exception, bool isHeartbeat = false)
+    public void HeartbeatEnded(bool wasRefused) => _refusesHeartbeats = wasRefused;
+
+    public void Failed(Exception exception)
     {
         lock (this)
         {
-            _failsHeartbeats |= isHeartbeat;
             var first = _trouble is null;
             Interlocked.Exchange(ref _failedAt, with.Clock.GetTimestamp());
             _trouble = Describe(exception);

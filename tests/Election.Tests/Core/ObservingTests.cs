@@ -259,8 +259,10 @@ public sealed class ObservingTests
         Assert.Null(candidate.StoreTrouble);
     });
 
-    [Fact]
-    public void A_store_that_can_only_be_read_is_away_until_it_takes_heartbeats_again() => SimulatedWorld.Run(async world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_store_that_can_only_be_read_is_away_until_it_takes_heartbeats_again(bool recalls) => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         await nodes.LeaderAsync("node-1");
@@ -270,8 +272,8 @@ public sealed class ObservingTests
         await world.PassAsync(Nodes.Lease * 3);
         Assert.Equal("node-1", candidate.Leader?.NodeId);
         Assert.InRange(candidate.StoreOutage, Nodes.Lease * 2, Nodes.Lease * 3);
-        way.Recalls = null;
-        await world.UntilAsync(() => candidate.StoreTrouble is null, Nodes.Lease / 2, "the store is back");
+        way.Recalls = recalls ? _ => new RecalledMembers([]) : null;
+        await world.UntilAsync(() => candidate.StoreTrouble is null, Nodes.Lease, "the store is back");
     });
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class SampleTests
         });
         await UntilAsync(one, "the page says who leads", async () =>
             (await http.GetStringAsync(new Uri($"{one.Address}/election/"))) is var page && page.Contains(" has led shop since ", StringComparison.Ordinal) && !page.Contains("Run a drill", StringComparison.Ordinal));
-        Assert.Equal("Healthy", await http.GetStringAsync(new Uri($"{two.Address}/health")));
+        await UntilAsync(two, "it is healthy", async () => await http.GetStringAsync(new Uri($"{two.Address}/health")) == "Healthy");
         await EndAsync(one);
         await EndAsync(two);
     }

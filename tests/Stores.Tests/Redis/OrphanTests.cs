@@ -23,6 +23,17 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
+    public async Task A_server_whose_clock_jumped_ahead_is_asked_again_at_once()
+    {
+        var calls = new RedisCalls(await ConnectAsync(), Clock);
+        calls.ServerClock.Hear(1, Clock.GetTimestamp());
+        var place = new RedisPlaceInLine(calls, Clock, null, Stand("node-1"));
+        Assert.Null(await place.TakeAsync(Ending));
+        Assert.Equal(Prospect.Now, await place.LookAsync(Ending));
+        Assert.NotNull(await place.TakeAsync(Ending));
+    }
+
+    [Fact]
     public async Task A_late_grant_of_an_abandoned_attempt_neither_leads_nor_ends_the_reclaimed_term()
     {
         var (own, admin) = await AnotherServerAsync();
