@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.IO.Pipelines;
 using System.Net;
 using AspireElection.AppHost.Servers;
 using Google.Protobuf;
@@ -89,13 +90,36 @@ internal sealed class GrpcProxy : IAsyncDisposable
         }
     }
 
+    /// <summary>No read outlives its request: the server uses the same stream for a later one.</summary>
     private async Task PassOnAsync(HttpContext context, byte[] begin)
+    {
+        var rest = new Pipe();
+        using var answered = new CancellationTokenSource();
+        var reading = ReadAsync();
+        try
+        {
+            await AskRealAsync(context, new Passed(begin, rest.Reader.AsStream()));
+        }
+        finally
+        {
+            await answered.CancelAsync();
+            await reading;
+        }
+
+        async Task ReadAsync()
+        {
+            await context.Request.Body.CopyToAsync(rest.Writer, answered.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await rest.Writer.CompleteAsync();
+        }
+    }
+
+    private async Task AskRealAsync(HttpContext context, Passed content)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(_target + context.Request.Path))
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = new Passed(begin, context.Request.Body),
+            Content = content,
         };
         foreach (var name in (string[])["hasleader", "token", "te", "grpc-accept-encoding"])
         {
