@@ -65,7 +65,8 @@ public sealed class FaultsOnConnectedRedis(StoreCluster clusters, ITestOutputHel
     public Task Elsewhere(string fault) => RunAsync(fault);
 }
 
-[Collection(FaultLanes.Second)]
+/// <remarks>Alone: a leader whose term the server ends has 50 ms to notice, and needs a core for that.</remarks>
+[Collection(FaultTestsAlone.Name)]
 public sealed class FaultsOnPostgres(StoreCluster clusters, ITestOutputHelper output) : FaultTests("postgres", clusters, output)
 {
     public static TheoryData<string> Hardest => On("postgres", hardest: true);
@@ -79,7 +80,8 @@ public sealed class FaultsOnPostgres(StoreCluster clusters, ITestOutputHelper ou
     public Task Elsewhere(string fault) => RunAsync(fault);
 }
 
-[Collection(FaultLanes.Third)]
+/// <remarks>Alone: a leader whose term the server ends has 50 ms to notice, and needs a core for that.</remarks>
+[Collection(FaultTestsAlone.Name)]
 public sealed class FaultsOnEtcd(StoreCluster clusters, ITestOutputHelper output) : FaultTests("etcd", clusters, output)
 {
     public static TheoryData<string> Rest => [.. FaultTable.All.Where(f => f.Stores.Contains("etcd") && f.Name != LeaderKilled).Select(f => f.Name)];
