@@ -46,6 +46,8 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         Plausible(second, "grant", "first job");
 
         await Task.WhenAll(workers.Values.Select(w => SeesAsync(w, second.Term)));
+        if (reason == "disconnected")
+            await UntilWatchedAsync(connection, election, second.Term);
         Signal.Send(workers[second.Node].Id, Signal.Kill);
         var third = (await CompleteAsync(store, election, 3))[2];
         // Who follows may be given the seat by the other one before it sees for itself that the connection is closed.
@@ -74,6 +76,18 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
             async () => (all = await Transition.ReadAllAsync(store, election, default)).Count >= count && all[^1].Steps.Any(s => s.Name == "first job"),
             $"{count} transitions");
         return all;
+    }
+
+    /// <summary>A leader that was never seen connected keeps its lease. One renewal tells all who is first in line, and that one looks before the next.</summary>
+    private static async Task UntilWatchedAsync(ConnectionMultiplexer connection, string election, long term)
+    {
+        var (keys, leads) = (connection.GetDatabase(), RedisChannel.Literal(RedisKeys.Leads($"election:0:{election}:", term)));
+        await Wait.UntilAsync(async () => await connection.GetServers()[0].SubscriptionSubscriberCountAsync(leads) > 0, "the leader listens");
+        await Wait.UntilAsync(async () => await keys.SortedSetLengthAsync($"election:{{{election}}}:line") == 2, "both stand in line");
+        var told = await ToldAsync();
+        await Wait.UntilAsync(async () => await ToldAsync() >= told + 2, "two renewals");
+
+        async Task<long> ToldAsync() => (long)await keys.HashGetAsync($"election:{{{election}}}:term", "seq");
     }
 
     private static async Task SeesAsync(WorkerProcess worker, long term)
