@@ -129,7 +129,7 @@ internal sealed class SeatObserver(ElectionContext with)
             {
                 await foreach (var sighting in with.Store.ObserveAsync(with.Election, stopping))
                 {
-                    with.Health.Read();
+                    with.Health.SawSeat();
                     _pause.Reset();
                     Take(sighting);
                 }

@@ -57,8 +57,8 @@ internal sealed class StoreHealth(ElectionContext with)
         }
     }
 
-    /// <summary>The seat was seen. That ends no outage while heartbeats are refused: a replica, or a server with a full disk, can still be read.</summary>
-    public void Read()
+    /// <summary>Ends no outage while heartbeats are refused: a replica, or a server with a full disk, can still be read.</summary>
+    public void SawSeat()
     {
         if (!_refusesHeartbeats)
             Reached();

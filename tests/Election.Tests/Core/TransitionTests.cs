@@ -55,8 +55,10 @@ public sealed class TransitionTests
         Assert.Equal((reason, "node-1"), (passed.Reason, passed.PreviousNode));
     });
 
-    [Fact]
-    public void A_leader_that_fell_silent_is_told_with_its_silence_and_the_gap_after_it() => SimulatedWorld.Run(async world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_leader_that_fell_silent_is_told_with_its_silence_and_the_gap_after_it(bool isHeardLate) => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         // What an earlier leader has left says nothing of this one.
@@ -64,6 +66,14 @@ public sealed class TransitionTests
         await earlier.Candidate.UntilLeadingAsync();
         await earlier.Candidate.StopAsync();
         var (first, second) = (New(world, nodes, "node-1"), New(world, nodes, "node-2"));
+        if (isHeardLate)
+        {
+            var late = (Nodes.Lease / 5).ToTicksOf(world.Clock);
+            second.Way.OnObserve = seen => seen.Where(s => s.Leader is not null).Select(s => s with { EndsAt = s.EndsAt + late });
+            // As on Redis, whose grants say nothing of the term before.
+            second.Way.OnAcquire = async acquire => await acquire() with { GivenBack = null };
+        }
+
         await first.Candidate.UntilLeadingAsync();
         await second.Candidate.StartAsync();
         await world.PassAsync(Soon);
@@ -78,27 +88,6 @@ public sealed class TransitionTests
         Assert.Equal(Nodes.Trust.TotalMilliseconds, passed.Steps[0].Ms, 1.0);
         Assert.InRange(passed.LeaderlessMs!.Value, 1000, 1100);
         Assert.True(passed.IsAtLeast);
-    });
-
-    [Fact]
-    public void A_silence_is_told_also_by_who_heard_of_the_last_renewal_late() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new Nodes(world);
-        var (first, second) = (New(world, nodes, "node-1"), New(world, nodes, "node-2"));
-        var late = (Nodes.Lease / 5).ToTicksOf(world.Clock);
-        second.Way.OnObserve = seen => seen.Where(s => s.Leader is not null).Select(s => s with { EndsAt = s.EndsAt + late });
-        // As on Redis, whose grants say nothing of the term before.
-        second.Way.OnAcquire = async acquire => await acquire() with { GivenBack = null };
-        await first.Candidate.UntilLeadingAsync();
-        await second.Candidate.StartAsync();
-        await world.PassAsync(Soon);
-        first.Way.Away = new StoreUnavailableException("away");
-        await world.UntilAsync(() => second.Candidate.IsLeader, Nodes.Lease * 2, "the second leads");
-        await world.PassAsync(Soon);
-
-        var passed = (await ReadAsync(nodes))[^1];
-        Assert.Equal(("expired", "silence", true), (passed.Reason, passed.Steps[0].Name, passed.IsAtLeast));
-        Assert.InRange(passed.LeaderlessMs!.Value, 1000, 1100);
     });
 
     [Fact]
