@@ -1,3 +1,4 @@
+using AspireElection.History;
 using AspireElection.Neighbours;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -26,6 +27,18 @@ public sealed partial class Candidate
         _observer.SawEnd(leader.Term, "died");
         if (IsFirstDeath())
             _ = Apart.Start(() => GiveBackAsync(leader));
+    }
+
+    /// <summary>
+    /// Another follower may see a death first and give the seat back: that must not be told as a hand-over. Looked at with the grant, because a
+    /// leader that did hand over may end a moment later.
+    /// </summary>
+    private Succession SuccessionAt(Grant grant)
+    {
+        var seen = _observer.Before(grant);
+        return _replacesDead && seen is { Ended: null, Previous: { } last } && LifeSocket.In(last.Incarnation) is { } life && DeathWatch.IsGone(life)
+            ? seen with { Ended = "died" }
+            : seen;
     }
 
     /// <summary>What killed one leader at once may kill each next one: then the lease gives the others time.</summary>

@@ -24,9 +24,6 @@ internal sealed record Succession
     /// <summary>Whether it may have been longer: the one before fell silent, and could trust in its term until then.</summary>
     public bool IsLeast { get; init; }
 
-    /// <summary>The one before did not hand over.</summary>
-    public bool IsUnplanned => Previous is not null && (Ended is not null || !Released);
-
     /// <summary>From the request that the store confirmed to now.</summary>
     public TimeSpan Granted { get; init; }
 

@@ -58,7 +58,7 @@ public sealed partial class Candidate
         var window = new TrustWindow(Clock, grant.AnchoredAt + Times.Trust.ToTicksOf(Clock));
         var leadership = new Leadership(grant.Term, Clock.GetUtcNow(), window, Clock, _with.Threads, this)
         {
-            Succession = _observer.Before(grant),
+            Succession = SuccessionAt(grant),
         };
         var leaderLoop = new LeaderLoop(_with, leadership, grant);
         if (_campaign.Stops || !leadership.IsTrusted)

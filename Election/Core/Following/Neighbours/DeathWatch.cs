@@ -42,6 +42,9 @@ internal sealed class DeathWatch
             watch._followers.Remove(candidate);
     }
 
+    /// <summary>Whether the process with this socket is gone now; false in doubt. For the history alone: a child of it may work on.</summary>
+    public static bool IsGone(string life) => life != LifeSocket.Name && LifeSocket.OwnerOf(life)?.IsGone() == true;
+
     private bool TryJoin(string life, Candidate candidate)
     {
         lock (_gate)
@@ -77,7 +80,7 @@ internal sealed class DeathWatch
         try
         {
             // Of a process that is not seen from here nothing can be known.
-            if (SeenProcess.Parse(LifeSocket.NoteOf(life)) is not { } process)
+            if (LifeSocket.OwnerOf(life) is not { } process)
                 return false;
             await SocketClosesAsync(life);
             // A socket may also close in a process that lives, and goes on leading.

@@ -34,8 +34,19 @@ internal static class LifeSocket
 
     public static UnixDomainSocketEndPoint At(string name) => new(Path.Combine(Folder, name));
 
-    /// <summary>Whose socket it is, as its process has noted; null where nothing is noted.</summary>
-    public static string? NoteOf(string name) => StoreFolder.TryRead(NotePath(name));
+    /// <summary>Whose socket it is, as its process has noted; null for one that is not seen from here.</summary>
+    public static SeenProcess? OwnerOf(string name)
+    {
+        try
+        {
+            // Mostly it is of another machine, and an exception would slow each hand-over.
+            return File.Exists(NotePath(name)) ? SeenProcess.Parse(File.ReadAllText(NotePath(name))) : null;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 
     internal static string NotePath(string name) => Path.Combine(Folder, name + ".process");
 

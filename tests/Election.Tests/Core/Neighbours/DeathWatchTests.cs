@@ -2,6 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using AspireElection.Stores.Files;
+using AspireElection.Timing;
+using AspireElection.Workers;
 
 namespace AspireElection.Neighbours;
 
@@ -52,6 +55,34 @@ public sealed class DeathWatchTests : IDisposable
         _socket.Dispose();
         Assert.True(await watch);
         Assert.True(await DeathWatch.HasEndedAsync(_life));
+    }
+
+    [Theory]
+    [InlineData("died")]
+    [InlineData(null)]
+    public async Task Who_is_granted_the_seat_before_its_watch_has_told_knows_a_death_from_a_release(string? ended)
+    {
+        var process = Sleeper();
+        Note(SeenProcess.Of(process.Id));
+        // It stays open, so the watch tells nothing.
+        _socket.Listen();
+        using var folder = new LockFolder();
+        await using var store = new FileStore(folder.Path, BootClock.Instance);
+        var held = await store.AcquireAsync(new Candidacy("jobs", new CandidateId("node-1", _life + _life), TimeSpan.FromMinutes(1)), default);
+        await using var next = new Candidate("jobs", store, new ElectionOptions { NodeId = "node-2" });
+        await next.StartAsync();
+        using var watching = await _socket.AcceptAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        if (ended is not null)
+        {
+            process.Kill();
+            await process.WaitForExitAsync();
+        }
+
+        await store.ReleaseAsync(held.Term, default);
+
+        await Wait.UntilAsync(() => next.IsLeader, "the next leads");
+        var seen = next.Leadership!.Succession;
+        Assert.Equal((ended, "node-1"), (seen.Ended, seen.Previous?.NodeId));
     }
 
     [Fact]
