@@ -23,9 +23,9 @@ internal sealed class HeldSeat : IDisposable
     /// <param name="record">Its term.</param>
     /// <param name="anchoredAt">From when on trust is counted.</param>
     /// <param name="seen">The seat with its line, as it was seen before the grant.</param>
-    /// <param name="givenBack">True where the leader before has named this one.</param>
+    /// <param name="givenBack">True where the leader before gave the seat back.</param>
     public HeldSeat(
-        EtcdCalls calls, TimeProvider clock, Candidacy candidacy, TermRecord record, long anchoredAt, SeatLook seen, bool? givenBack = null)
+        EtcdCalls calls, TimeProvider clock, Candidacy candidacy, TermRecord record, long anchoredAt, SeatLook seen, bool? givenBack)
     {
         _calls = calls;
         _clock = clock;

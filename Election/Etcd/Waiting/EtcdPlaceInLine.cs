@@ -174,7 +174,7 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
         var answer = await calls.DoAsync(take, cancellationToken, _bound);
         // It may have been done by a request whose answer was lost.
         return answer.Content.Succeeded || (answer.KeyOf(0).Value == term.ToString() && answer.KeyOf(1).Created == _created)
-            ? new HeldSeat(calls, clock, candidacy, term, _keptAt, look)
+            ? new HeldSeat(calls, clock, candidacy, term, _keptAt, look, givenBack: look.Term is { Released: true } ? true : null)
             : null;
     }
 

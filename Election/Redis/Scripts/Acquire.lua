@@ -33,7 +33,7 @@ if over and (mine or not held) then
   -- Not only the successor's first write but its mere grant ends the writes of the terms before it.
   redis.call('SET', fence, token .. ':' .. me)
   tell()
-  return {'granted', token}
+  return {'granted', token, (stored > 0 and released == stored) and 'released' or ''}
 end
 
 -- A seat without an end (somebody ran PERSIST on it) would never be free again.

@@ -66,7 +66,7 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         {
             if (history is not null)
                 await ConfirmAsync(term, history, cancellationToken);
-            return new Grant(term, sentAt);
+            return new Grant(term, sentAt) { GivenBack = answer[2] == "released" ? true : null };
         }
 
         var rank = int.Parse(answer[0], CultureInfo.InvariantCulture);

@@ -12,7 +12,10 @@ public abstract partial class StoreConformance<TStore>
         await UntilWaiting(1);
         var released = Clock.GetTimestamp();
         await Release(one, leader.Term);
-        Assert.InRange((await waiting.WaitAsync(Bound)).AnchoredAt, released, Clock.GetTimestamp());
+        var grant = await waiting.WaitAsync(Bound);
+        Assert.InRange(grant.AnchoredAt, released, Clock.GetTimestamp());
+        // A quorum tells its observers a whole vote before the grant. Elsewhere the grant may be first.
+        Assert.Equal(two.Kind == "quorum" ? null : true, grant.GivenBack);
     }
 
     [Fact]

@@ -70,7 +70,7 @@ public sealed class TransitionTests
         {
             var late = (Nodes.Lease / 5).ToTicksOf(world.Clock);
             second.Way.OnObserve = seen => seen.Where(s => s.Leader is not null).Select(s => s with { EndsAt = s.EndsAt + late });
-            // As on Redis, whose grants say nothing of the term before.
+            // As on Redis, whose grants say nothing of a term that ran out.
             second.Way.OnAcquire = async acquire => await acquire() with { GivenBack = null };
         }
 

@@ -18,7 +18,7 @@ internal static class SimulatedStoreMistakes
         new("a known term forgotten over a wipe", "a wiped store hands out a seat that somebody still trusts in",
             new Edit(Scripts + "Acquire.lua", "then over = false end", "then over = true end")),
         new("trust counted from the arrival of the grant", "the server counts from the request",
-            new Edit("Redis/Waiting/RedisPlaceInLine.cs", "return new Grant(term, sentAt);", "return new Grant(term, clock.GetTimestamp());")),
+            new Edit("Redis/Waiting/RedisPlaceInLine.cs", "new Grant(term, sentAt)", "new Grant(term, clock.GetTimestamp())")),
         new("an ended lease waited for a second time", "nobody leads for a lease longer than need be",
             new Edit("Redis/Waiting/NextTry.cs", "Prospect(endsAt + ", "Prospect(endsAt + candidacy.LeaseDuration.ToTicksOf(clock) + ")),
     ];

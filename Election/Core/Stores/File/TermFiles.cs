@@ -101,7 +101,7 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
         }
 
         await RemoveBelowAsync(number - Kept);
-        return new Grant(new Term(candidacy.Election, candidacy.Id, record.Token), anchor);
+        return new Grant(new Term(candidacy.Election, candidacy.Id, record.Token), anchor) { GivenBack = last.Record is { Released: true } ? true : null };
     }
 
     /// <summary>Rewrites the file of a term that is still the last.</summary>

@@ -42,7 +42,7 @@ internal sealed class SimulatedRedis : Server
     public object? Run(RedisScript script, string[] keys, string[] arguments)
     {
         var answer = ScriptRunner.OfThread.Run(script.Text, _data, keys, arguments);
-        if (script == RedisScript.Acquire && answer is object[] and ["granted", string token])
+        if (script == RedisScript.Acquire && answer is object[] and ["granted", string token, _])
         {
             var known = arguments[5].Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Whole).ToArray();
             History.Granted(arguments[1], Whole(token), known);
