@@ -11,6 +11,7 @@ internal sealed class SeatSession(
     private const string Beat = "SELECT pg_backend_pid(), set_config('idle_session_timeout', $1, false)";
 
     private readonly CancellationTokenSource _abort = new();
+    private readonly OldLockTurn _oldTurn = new(connection);
 
     public required TakeStatement Take { get; init; }
 
@@ -22,9 +23,10 @@ internal sealed class SeatSession(
 
     public async Task<TakeAnswer[]> TakeAsync(IReadOnlyList<Wish> wishes)
     {
+        TakeAnswer[] answers = [];
         try
         {
-            var answers = await Take.RunAsync(wishes, holderKey, bearsSilence, _abort.Token);
+            answers = await Take.RunAsync(wishes, holderKey, bearsSilence, _abort.Token);
             if (answers is { Length: SeatTurns.AtOnce } and [.., TakeAnswer.Taken])
                 pool.MakeWay();
             return answers;
@@ -34,6 +36,11 @@ internal sealed class SeatSession(
             // For the next try.
             await schema.EnsureAsync(connection, _abort.Token);
             throw;
+        }
+        finally
+        {
+            if (IsOpen)
+                await _oldTurn.EndAsync(holdsSeat: answers.Any(answer => answer is TakeAnswer.Taken), _abort.Token);
         }
     }
 
@@ -62,7 +69,13 @@ internal sealed class SeatSession(
         return answered == backend;
     }
 
-    public Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting) => Wait.RunAsync(holder, waiting, _abort.Token);
+    public async Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting)
+    {
+        await _oldTurn.EndAsync(holdsSeat: false, _abort.Token);
+        return waiting is [var one] && holder == SeatKey.OfOlder(one.Election)
+            ? await _oldTurn.WaitAsync(holder, one, _abort.Token)
+            : await Wait.RunAsync(holder, waiting, _abort.Token);
+    }
 
     public Task<Exception?> IdleAsync(Wake wake, long until) => connection.IdleAsync(wake, until);
 

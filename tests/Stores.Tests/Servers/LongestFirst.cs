@@ -18,6 +18,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
     [
+        nameof(RollingUpdateTests),
         nameof(ComposeTests),
         nameof(RecoveryTests),
         SharedKubernetes.Name,

@@ -1,120 +1,157 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json.Serialization;
 using AspireElection.Faults.Harness;
-using Xunit.Abstractions;
 
 namespace AspireElection.Workers;
 
 /// <summary>Workers of the first release and of this one, side by side on one store: what a rolling update and its undoing do.</summary>
-public sealed class RollingUpdateTests(ITestOutputHelper output)
+public sealed class RollingUpdateTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(40);
 
-    private readonly List<(string Node, bool IsNew, WorkerProcess Process)> _workers = [];
-    private readonly List<Reign> _reigns = [];
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly WorkerProcesses _started = [];
+    private readonly Dictionary<string, WorkerProcess> _running = [];
+    private readonly Dictionary<WorkerProcess, TimeSpan> _killedAt = [];
+    private Ground? _ground;
 
-    [Theory]
-    [InlineData("redis")]
-    [InlineData("postgres")]
-    [InlineData("etcd")]
-    [InlineData("file")]
-    [InlineData("quorum")]
-    public Task An_update_has_one_leader_at_a_time(string store) => ReplaceAsync(store, toNew: true);
-
-    [Fact]
-    public Task An_update_of_postgres_that_is_undone_has_one_leader_at_a_time() => ReplaceAsync("postgres", toNew: false);
-
-    [Theory, Trait("Run", "all")]
-    [InlineData("redis")]
-    [InlineData("etcd")]
-    [InlineData("file")]
-    [InlineData("quorum")]
-    public Task An_update_that_is_undone_has_one_leader_at_a_time(string store) => ReplaceAsync(store, toNew: false);
-
-    /// <summary>Each node is replaced, while it leads if possible: the first and the last in order, the one between by a kill.</summary>
-    private async Task ReplaceAsync(string store, bool toNew)
+    /// <summary>Every store of the first release, with the update and with its undoing.</summary>
+    public static TheoryData<string, bool> Updates => new()
     {
-        await using var ground = Ground.Of(store);
-        await ground.StartAsync();
+        { "redis", true }, { "redis", false },
+        { "postgres", true }, { "postgres", false },
+        { "etcd", true }, { "etcd", false },
+        { "file", true }, { "file", false },
+        { "quorum", true }, { "quorum", false },
+    };
+
+    [Theory, MemberData(nameof(Updates))]
+    public async Task Old_and_new_workers_elect_one_leader_side_by_side(string store, bool toNew)
+    {
+        var (old, current) = (FirstRelease.Worker, Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
+        var (going, coming) = toNew ? (old, current) : (current, old);
+        await (_ground = Ground.Of(store)).StartAsync();
+        string[] nodes = ["n1", "n2", "n3"];
+        await Task.WhenAll(nodes.Select(node => StartAsync(node, going)));
+        var leader = await AgreedLeaderAsync();
+        var runs = await RunsAboveAsync(0);
+
+        // The first of the other version is preferred, so the seat is handed over to it.
+        var first = nodes.First(node => node != leader);
+        await StopAsync(first);
+        await StartAsync(first, coming, priority: 1);
+        await AgreedLeaderAsync(first);
+        runs = await RunsAboveAsync(runs);
+
+        // And it goes back after a kill.
+        await KillAsync(first);
+        leader = await AgreedLeaderAsync();
+        runs = await RunsAboveAsync(runs);
+
+        await StartAsync(first, coming);
+        await AgreedLeaderAsync();
+        var second = nodes.Single(node => node != first && node != leader);
+        await StopAsync(second);
+        await StartAsync(second, coming);
+        await AgreedLeaderAsync();
+        await StopAsync(leader);
+        await AgreedLeaderAsync();
+        await RunsAboveAsync(runs);
+
+        var reigns = _started.SelectMany(ReignsOf).OrderBy(reign => reign.Term).ToList();
+        Assert.True(reigns.Count >= 4, _started.Printed());
+        foreach (var (one, next) in reigns.Zip(reigns.Skip(1)))
+            Assert.True(next.Term > one.Term && next.Begin >= one.End, $"Term {next.Term} began before {one.Term} had ended.\n{_started.Printed()}");
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await _started.DisposeAsync();
+        if (_ground is not null)
+            await _ground.DisposeAsync();
+        _http.Dispose();
+    }
+
+    private Task StartAsync(string node, string worker, int priority = 0)
+    {
+        var flags = $"--store {_ground!.Store} --lock-name {Ground.Election} --node-id {node} --priority {priority} --lease-duration 2s {_ground.Flags}";
+        _running[node] = _started.Own(new WorkerProcess(new ProcessStartInfo("dotnet", $"\"{worker}\" {flags}"), _ground.Variables(_ground.Server?.Port ?? 0)));
+        return _running[node].ListensAsync();
+    }
+
+    private async Task StopAsync(string node)
+    {
+        _running.Remove(node, out var worker);
+        worker!.Stop();
+        Assert.Equal(0, await worker.EndAsync());
+    }
+
+    private async Task KillAsync(string node)
+    {
+        _running.Remove(node, out var worker);
+        _killedAt[worker!] = RunClock.Now;
+        Signal.Send(worker!.Id, Signal.Kill);
+        await worker.EndAsync();
+    }
+
+    /// <summary>Waits until one leads, and each worker names it and lists all the others.</summary>
+    private async Task<string> AgreedLeaderAsync(string? wanted = null)
+    {
+        View[] views = [];
+        await UntilAsync($"all follow {wanted ?? "one of them"}", async () =>
+        {
+            views = await AskAllAsync<View>("election");
+            return views.Where(view => view.IsLeader).ToList() is [var leader]
+                && leader.NodeId == (wanted ?? leader.NodeId)
+                && views.All(view => view.Term == leader.Term && view.Leader?.NodeId == leader.NodeId)
+                && views.All(view => views.All(other => view.Members.Contains(new Listed(other.NodeId, other.InstanceId))));
+        });
+        return views.Single(view => view.IsLeader).NodeId;
+    }
+
+    /// <summary>Each version reads what the other wrote down of a job, and counts on from there.</summary>
+    private async Task<long> RunsAboveAsync(long before)
+    {
+        var runs = 0L;
+        await UntilAsync($"a job has run more than {before} times", async () =>
+        {
+            runs = (await AskAllAsync<Job>("jobs")).Where(job => job.Name == "alerts").Select(job => job.Runs).DefaultIfEmpty(before).Min();
+            Assert.True(runs >= before, $"{before} runs have become {runs}.");
+            return runs > before;
+        });
+        return runs;
+    }
+
+    /// <summary>Nothing while one of them cannot reach the store.</summary>
+    private async Task<T[]> AskAllAsync<T>(string route)
+    {
         try
         {
-            foreach (var node in (string[])["n1", "n2", "n3"])
-                Start(ground, node, !toNew);
-            for (var replaced = 0; replaced < 3; replaced++)
-            {
-                var next = await NextAsync(!toNew);
-                var at = DateTimeOffset.UtcNow;
-                Signal.Send(next.Process.Id, replaced == 1 ? Signal.Kill : Signal.Terminate);
-                await next.Process.EndAsync();
-                lock (_reigns)
-                    _reigns.FindAll(r => r.Node == next.Node && r.End is null).ForEach(r => r.End = at);
-                Start(ground, next.Node, toNew);
-            }
-
-            await UntilAsync(() => Present() is { } last && _workers.Exists(w => w.Node == last.Node && w.IsNew == toNew && !w.Process.HasEnded), "one that came last leads");
+            return [.. (await Task.WhenAll(_running.Values.Select(w => _http.GetFromJsonAsync<T[]>($"{w.Address}/{route}")))).SelectMany(all => all!)];
         }
-        finally
+        catch (HttpRequestException refused) when (refused.StatusCode is HttpStatusCode.ServiceUnavailable)
         {
-            foreach (var (_, _, process) in _workers)
-                await process.DisposeAsync();
-        }
-
-        lock (_reigns)
-        {
-            foreach (var reign in _reigns)
-                output.WriteLine($"{reign.Node} {(reign.IsNew ? "new" : "old")} {reign.Term} {reign.Begin:O} {reign.End:O}");
-            foreach (var (one, next) in _reigns.OrderBy(r => r.Term).Zip(_reigns.OrderBy(r => r.Term).Skip(1)))
-                Assert.True(next.Begin >= one.End, $"{next.Node} led with {next.Term} before {one.Node} had ended {one.Term}");
+            return [];
         }
     }
 
-    /// <summary>The one who leads, where it is still to be replaced; else one that is and follows.</summary>
-    private async Task<(string Node, bool IsNew, WorkerProcess Process)> NextAsync(bool isNew)
+    private Task UntilAsync(string what, Func<Task<bool>> holds) => Wait.UntilAsync(holds, what, _started.Printed, Limit);
+
+    private IEnumerable<(long Term, TimeSpan Begin, TimeSpan End)> ReignsOf(WorkerProcess worker)
     {
-        Reign? reign = null;
-        await UntilAsync(() => (reign = Present()) is not null, "somebody leads");
-        var leader = _workers.Last(w => w.Node == reign!.Node);
-        return leader.IsNew == isNew ? leader : _workers.Last(w => w.IsNew == isNew && !w.Process.HasEnded);
+        var events = worker.Output.Select(EventLine.Parse).OfType<EventLine>().ToLookup(line => line.What);
+        var ends = events[EventLine.Lost].ToDictionary(lost => lost.Term, lost => lost.At);
+        var last = _killedAt.GetValueOrDefault(worker, TimeSpan.MaxValue);
+        return events[EventLine.Became].Select(began => (began.Term, began.At, ends.GetValueOrDefault(began.Term, last)));
     }
 
-    private Reign? Present()
-    {
-        lock (_reigns)
-            return _reigns.LastOrDefault(r => r.End is null);
-    }
+    private sealed record View(string NodeId, string InstanceId, bool IsLeader, long Term, Listed? Leader, Listed[] Members);
 
-    private void Start(Ground ground, string node, bool isNew)
-    {
-        var worker = isNew ? Path.Combine(AppContext.BaseDirectory, "Workers.dll") : FirstRelease.Worker;
-        var flags = $"--store {ground.Store} --lock-name {Ground.Election} --node-id {node} --lease-duration {Lease.TotalSeconds}s --status-line false {ground.Flags}";
-        var process = new WorkerProcess(
-            new ProcessStartInfo("dotnet", $"\"{worker}\" {flags}"), ground.Variables(ground.Server?.Port ?? 0), line => Hear(node, isNew, line));
-        _workers.Add((node, isNew, process));
-    }
+    private sealed record Listed(string NodeId, string? InstanceId);
 
-    /// <summary>Such as <c>2026-01-01T00:00:00.000000Z … [n1] BECAME LEADER term=7</c>.</summary>
-    private void Hear(string node, bool isNew, string line)
-    {
-        var begins = line.Contains("BECAME LEADER", StringComparison.Ordinal);
-        if (!begins && !line.Contains("LOST LEADERSHIP", StringComparison.Ordinal))
-            return;
-        var at = DateTimeOffset.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture);
-        var term = long.Parse(line.Split("term=")[1].Split(' ')[0], CultureInfo.InvariantCulture);
-        lock (_reigns)
-        {
-            if (begins)
-                _reigns.Add(new Reign(node, isNew, term, at));
-            else if (_reigns.Find(r => r.Term == term && r.Node == node) is { } reign)
-                reign.End = at;
-        }
-    }
-
-    private Task UntilAsync(Func<bool> holds, string what) => Wait.UntilAsync(
-        holds, what, () => string.Join('\n', _workers.SelectMany(w => w.Process.Output.Concat(w.Process.Errors).TakeLast(5))), Limit);
-
-    private sealed record Reign(string Node, bool IsNew, long Term, DateTimeOffset Begin)
-    {
-        public DateTimeOffset? End { get; set; }
-    }
+    private sealed record Job([property: JsonPropertyName("job")] string Name, long Runs);
 }
