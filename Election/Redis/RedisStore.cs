@@ -24,7 +24,7 @@ public sealed class RedisStore : IElectionStore
     private readonly RedisLedger _ledger;
     private readonly Observations _observations;
     private readonly ReplicaConfirmation? _confirmation;
-    private readonly HeldTerms _held = new();
+    private readonly HeldTerms<HeldSeat> _held = new();
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisPlaceInLine> _places = new();
 
     /// <summary>Elections over an existing client, in its default database. It is not disposed with the store.</summary>
@@ -96,7 +96,9 @@ public sealed class RedisStore : IElectionStore
         try
         {
             var grant = await LeaseWaiter.AcquireAsync(place, _clock, cancellationToken);
-            _held.Add(grant.Term, candidacy, candidacy.ReplacesDisconnected ? new LeaderConnection(_calls, grant.Term, candidacy) : null);
+            var connection = candidacy.ReplacesDisconnected ? new LeaderConnection(_calls, grant.Term, candidacy) : null;
+            _held.Add(grant.Term, new HeldSeat(candidacy, connection))?.Connection?.Dispose();
+            connection?.Begin();
             return grant;
         }
         finally
@@ -108,11 +110,11 @@ public sealed class RedisStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
-        var connection = _held.ConnectionOf(term);
+        var connection = _held.Of(term)?.Connection;
         if (connection is { HasClosed: true })
         {
             // Its successor may lead already.
-            _held.Remove(term);
+            Forget(term);
             return RenewAnswer.Lost;
         }
 
@@ -129,14 +131,14 @@ public sealed class RedisStore : IElectionStore
             return RenewAnswer.Renewed;
         }
 
-        _held.Remove(term);
+        Forget(term);
         return RenewAnswer.Lost;
     }
 
     /// <inheritdoc/>
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
-        _held.Remove(term);
+        Forget(term);
         await _calls.SeatAsync(
             RedisScript.Release, term.Election, term.Candidate.ToString(), [term.Token], RequestBound.Longest, cancellationToken);
     }
@@ -186,13 +188,17 @@ public sealed class RedisStore : IElectionStore
     public ValueTask DisposeAsync()
     {
         _connection.Dispose();
-        _held.EndConnections();
+        foreach (var seat in _held.All)
+            seat.Connection?.End();
         return ValueTask.CompletedTask;
     }
 
+    private void Forget(Term term) => _held.Remove(term)?.Connection?.Dispose();
+
     private IEnumerable<IConnectionListener> Listeners()
     {
-        yield return _held;
+        foreach (var seat in _held.All)
+            yield return seat;
         if (_confirmation is not null)
             yield return _confirmation;
         foreach (var place in _places.Values)
