@@ -28,7 +28,7 @@ public sealed class Announcements
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
         Election = election;
-        _fanOut = new FanOut<Announcement>(capacity, election, ElectionTelemetry.AnnouncementDropped);
+        _fanOut = new FanOut<Announcement>(capacity, () => ElectionTelemetry.AnnouncementDropped(election));
     }
 
     /// <summary>The election's name.</summary>

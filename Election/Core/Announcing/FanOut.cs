@@ -5,19 +5,13 @@ namespace AspireElection;
 /// its oldest news, which is counted, and never holds up whoever publishes. Without subscribers it is next to nothing.
 /// </summary>
 /// <param name="capacity">How many news wait for one subscriber.</param>
-/// <param name="election">Of which election.</param>
-/// <param name="dropped">Called with the election for each news that a slow subscriber lost.</param>
-internal sealed class FanOut<T>(int capacity, string election, Action<string>? dropped)
+/// <param name="dropped">Called for each news that a slow subscriber lost.</param>
+internal sealed class FanOut<T>(int capacity, Action? dropped = null)
 {
     // Replaced as a whole when somebody joins or leaves, so that publishing needs no lock.
     private Subscription<T>[] _subscribers = [];
     private volatile bool _completed;
     private Exception? _end;
-
-    public FanOut(int capacity, Action? dropped = null)
-        : this(capacity, string.Empty, dropped is null ? null : _ => dropped())
-    {
-    }
 
     /// <summary>How many are subscribed now.</summary>
     public int Subscribers => Volatile.Read(ref _subscribers).Length;
@@ -55,7 +49,7 @@ internal sealed class FanOut<T>(int capacity, string election, Action<string>? d
     public void Leave(Subscription<T> subscription) => Replace(all => [.. all.Where(s => s != subscription)]);
 
     /// <summary>A slow subscriber lost its oldest news.</summary>
-    public void Dropped() => dropped?.Invoke(election);
+    public void Dropped() => dropped?.Invoke();
 
     private Subscription<T> Join(Subscription<T> subscription)
     {

@@ -63,6 +63,9 @@ public sealed partial class Candidate
 
     private void Tell(ElectionChange change) => Volatile.Read(ref _changes)?.Publish(change);
 
-    private void StartCallbacks(ElectionCallbacks calls) => _callbacks = CallbackLoop.Start(
-        Changes.Subscribe(), calls, Id, () => !_watchesOnly && !_standsDown, _with.Threads, Clock, Election, Logger);
+    private void StartCallbacks(ElectionCallbacks calls)
+    {
+        _callbacks = new CallbackLoop(_with, Changes.Subscribe(), calls, () => !_watchesOnly && !_standsDown);
+        _callbacks.Start();
+    }
 }

@@ -1,74 +1,40 @@
 using AspireElection.Telemetry;
-using AspireElection.Timing;
-using Microsoft.Extensions.Logging;
 
 namespace AspireElection;
 
 /// <summary>Calls the user's callbacks one after the other, off the election's own loops.</summary>
-internal sealed class CallbackLoop
+/// <param name="with">Of the candidate.</param>
+/// <param name="changes">What there is to tell.</param>
+/// <param name="callbacks">The user's.</param>
+/// <param name="stands">Whether the node still stands for election: else it follows nobody.</param>
+internal sealed class CallbackLoop(ElectionContext with, Subscription<ElectionChange> changes, ElectionCallbacks callbacks, Func<bool> stands)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
 
-    private readonly Subscription<ElectionChange> _changes;
-    private readonly ElectionCallbacks _callbacks;
-    private readonly CandidateId _self;
-    private readonly Func<bool> _stands;
-    private readonly TimeProvider _clock;
-    private readonly string _election;
-    private readonly ILogger _logger;
     private Task _running = Task.CompletedTask;
     private bool _follows;
 
-    private CallbackLoop(
-        Subscription<ElectionChange> changes, ElectionCallbacks callbacks, CandidateId self, Func<bool> stands, TimeProvider clock, string election,
-        ILogger logger)
-    {
-        _changes = changes;
-        _callbacks = callbacks;
-        _stands = stands;
-        _self = self;
-        _clock = clock;
-        _election = election;
-        _logger = logger;
-    }
-
     /// <summary>Begins; it ends after the last change was told.</summary>
-    public static CallbackLoop Start(
-        Subscription<ElectionChange> changes,
-        ElectionCallbacks callbacks,
-        CandidateId self,
-        Func<bool> stands,
-        ElectionThreads threads,
-        TimeProvider clock,
-        string election,
-        ILogger logger)
-    {
-        var loop = new CallbackLoop(changes, callbacks, self, stands, clock, election, logger);
-        loop._running = threads.Start(loop.RunAsync);
-        return loop;
-    }
+    public void Start() => _running = with.Threads.Start(RunAsync);
 
     /// <summary>A callback that blocks, perhaps because it waits for this very stop, must not keep the process.</summary>
     public async Task EndAsync()
     {
         try
         {
-            await _running.WaitAsync(Limit, _clock);
+            await _running.WaitAsync(Limit, with.Clock);
         }
         catch (TimeoutException exception)
         {
-            ElectionLog.CallbackFailed(_logger, _election, exception);
+            ElectionLog.CallbackFailed(with.Logger, with.Election, exception);
         }
     }
 
     private async Task RunAsync()
     {
-        using var changes = _changes;
-        await foreach (var change in changes.ReadAsync())
-        {
-            foreach (var callback in CallbacksFor(change))
-                Call(callback);
-        }
+        using var subscribed = changes;
+        while (await changes.WaitAsync(CancellationToken.None) && changes.TryRead(out var change))
+            Tell(change);
     }
 
     private void Call(Action callback)
@@ -79,36 +45,36 @@ internal sealed class CallbackLoop
         }
         catch (Exception exception)
         {
-            ElectionLog.CallbackFailed(_logger, _election, exception);
+            ElectionLog.CallbackFailed(with.Logger, with.Election, exception);
         }
     }
 
     /// <summary>Whether it follows from now on and did not before.</summary>
     private bool Follows(Leader leader)
     {
-        if (_follows || !_stands() || leader.IsOf(_self))
+        if (_follows || !stands() || leader.IsOf(with.Node.Id))
             return false;
         return _follows = true;
     }
 
-    private IEnumerable<Action> CallbacksFor(ElectionChange change)
+    private void Tell(ElectionChange change)
     {
         switch (change)
         {
             case ElectionChange.BecameLeader won:
                 _follows = false;
-                yield return () => _callbacks.BecameLeader?.Invoke(won.Leadership);
+                Call(() => callbacks.BecameLeader?.Invoke(won.Leadership));
                 break;
             case ElectionChange.LostLeadership lost:
-                yield return () => _callbacks.LostLeadership?.Invoke(lost.Leadership, lost.Reason);
+                Call(() => callbacks.LostLeadership?.Invoke(lost.Leadership, lost.Reason));
                 break;
             case ElectionChange.NewLeader seen:
-                yield return () => _callbacks.NewLeader?.Invoke(seen.Leader);
+                Call(() => callbacks.NewLeader?.Invoke(seen.Leader));
                 if (Follows(seen.Leader))
-                    yield return () => _callbacks.BecameFollower?.Invoke(seen.Leader);
+                    Call(() => callbacks.BecameFollower?.Invoke(seen.Leader));
                 break;
             case ElectionChange.LeaderAgain again when Follows(again.Leader):
-                yield return () => _callbacks.BecameFollower?.Invoke(again.Leader);
+                Call(() => callbacks.BecameFollower?.Invoke(again.Leader));
                 break;
             case ElectionChange.Leaderless:
                 _follows = false;
