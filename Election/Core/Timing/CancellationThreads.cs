@@ -66,7 +66,7 @@ internal sealed class CancellationThreads
             while (_queue.Count == 0)
             {
                 _idle++;
-                var called = Monitor.Wait(_gate, Linger);
+                var called = Monitor.Wait(_gate, _threads > 1 ? Linger : Timeout.InfiniteTimeSpan);
                 _idle--;
                 if (!called && _queue.Count == 0 && _threads > 1)
                 {

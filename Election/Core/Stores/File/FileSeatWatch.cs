@@ -5,7 +5,8 @@ namespace AspireElection.Stores.Files;
 /// <summary>Watches a seat in a folder: it reads the last term when the folder changes, and five times a lease because news can be lost.</summary>
 internal sealed class FileSeatWatch(ISeatFolder folder, TermFiles terms, TimeProvider clock, ObservedSeat seat) : SeatWatch(seat, clock)
 {
-    private static readonly TimeSpan LongestPeriod = TimeSpan.FromSeconds(1);
+    /// <summary>That of a candidate's default retry period.</summary>
+    private static readonly TimeSpan LongestPeriod = TimeSpan.FromSeconds(2);
 
     private readonly TimeProvider _clock = clock;
     private IDisposable? _listening;
@@ -26,7 +27,7 @@ internal sealed class FileSeatWatch(ISeatFolder folder, TermFiles terms, TimePro
             Seat.Tell();
         }
 
-        var period = (last.Record?.Lease ?? LongestPeriod) / 5;
+        var period = (last.Record?.Lease ?? TimeSpan.FromSeconds(1)) / 5;
         return _clock.After(period < LongestPeriod ? period : LongestPeriod);
     }
 
