@@ -7,7 +7,7 @@ namespace AspireElection.Benchmarks.Contenders;
 internal static class EmptyWebApplication
 {
     public const string Word = "web";
-    public const string Address = "http://127.0.0.1:0";
+    private const string Address = "http://127.0.0.1:0";
 
     public static void Run()
     {

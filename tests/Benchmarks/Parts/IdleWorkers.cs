@@ -1,56 +1,83 @@
 using AspireElection.Benchmarks.Contenders;
 using AspireElection.Benchmarks.Processes;
 using AspireElection.Benchmarks.Report;
-using AspireElection.Stores.Redis;
-using StackExchange.Redis;
+using Costs = System.Collections.Generic.List<(double Percent, double WakeUps)>;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>Two workers on Redis that nobody asks anything, beside web applications that elect nobody. All at the same time.</summary>
+/// <summary>Workers that nobody asks anything, beside web applications that elect nobody. All at the same time.</summary>
 internal sealed class IdleWorkers : IPart
 {
     private const int Leases = 5;
 
+    /// <summary>A dozen processes start at once, and go on compiling for a while.</summary>
+    private static readonly TimeSpan s_warmUp = TimeSpan.FromSeconds(60);
+
     public string Name => "idle-workers";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(90);
+    public TimeSpan Estimate(Run run) => s_warmUp + (Elector.Lease * Leases);
 
     public async Task MeasureAsync(Run run)
     {
-        var (redis, election) = ((await run.Servers.RedisAsync()).ConnectionString, $"idle-{Guid.NewGuid():N}");
-        await using var a = Worker("a");
-        await using var b = Worker("b");
-        await using var empty = Web(string.Empty);
-        await using var client = Web(redis);
-        await Task.Delay(TimeSpan.FromSeconds(40), run.Stop);
-        using var connection = await ConnectionMultiplexer.ConnectAsync(redis);
-        await using var store = new RedisStore(connection);
-        var members = await store.ListAsync(election, run.Stop);
+        var (redis, etcd) = ((await run.Servers.RedisAsync()).ConnectionString, (await run.Servers.EtcdAsync()).ConnectionString);
+        var peers = Ports(3);
+        var list = string.Join(',', peers.Select(port => $"{NodeAt(port)}=http://127.0.0.1:{port}"));
         await Task.WhenAll(
-            MeasureAsync(run, Who(Role.Leader), Names.Own, Role.Leader),
-            MeasureAsync(run, Who(Role.Follower), Names.Own, Role.Follower),
-            MeasureAsync(run, empty, Names.EmptyWeb, Role.Leader, Role.Follower),
-            MeasureAsync(run, client, Names.WebWithClient, Role.Leader, Role.Follower));
-
-        MeasuredProcess Worker(string node) =>
-            new("worker", ["Workers.dll", "--store", "redis", "--lock-name", election, "--node-id", node, "--urls", EmptyWebApplication.Address], "ConnectionStrings__redis", redis);
-
-        // With the worker's settings of the runtime, which are thriftier than the usual ones.
-        static MeasuredProcess Web(string redis) => new(
-            "web application", ["exec", "--runtimeconfig", "Workers.runtimeconfig.json", MeasuredProcess.Benchmarks, EmptyWebApplication.Word], ContenderCommand.Connection, redis);
-
-        MeasuredProcess Who(Role role) => members.Single(m => m.Role == role).Id.NodeId == "a" ? a : b;
+            WorkersAsync(run, Names.Worker, Ports(2), ["--store", "redis"], "ConnectionStrings__redis", redis),
+            WorkersAsync(run, Names.Etcd, Ports(2), ["--store", "etcd"], "ConnectionStrings__etcd", etcd),
+            WorkersAsync(run, Names.Files, Ports(2), ["--store", "file"], "LOCK_DIR", run.Servers.NewFolder()),
+            WorkersAsync(run, Names.Quorum, peers, ["--store", "quorum", "--peers", list, "--data-dir", run.Servers.NewFolder()], "ELECTION_CLUSTER_KEY", $"{Guid.NewGuid()}"),
+            WebAsync(run, Names.EmptyWeb, string.Empty),
+            WebAsync(run, Names.WebWithClient, redis));
     }
 
-    private static async Task MeasureAsync(Run run, MeasuredProcess process, string who, params Role[] rows)
+    private static async Task WorkersAsync(Run run, string store, int[] ports, string[] flags, string variable, string connection)
     {
-        var costs = new List<(double Percent, double WakeUps)>();
-        for (var i = 0; i < Leases; i++)
-            costs.Add(await process.CostAsync(Elector.Lease, run.Stop));
-        foreach (var role in rows)
+        string[] same = ["Workers.dll", "--lock-name", $"idle-{Guid.NewGuid():N}", .. flags];
+        var workers = Array.ConvertAll(ports, port => new MeasuredProcess("worker", [.. same, "--node-id", NodeAt(port), "--port", $"{port}"], variable, connection));
+        try
         {
-            run.Add(new Figure(Names.Of(Names.Worker, who, Names.IdleProcessor(role)), "% of a core", costs.ConvertAll(c => c.Percent)));
-            run.Add(new Figure(Names.Of(Names.Worker, who, Names.WakeUps(role)), string.Empty, costs.ConvertAll(c => Math.Round(c.WakeUps, 1))));
+            var costs = await Task.WhenAll(workers.Select(worker => CostsAsync(worker, run.Stop)));
+            // Asked afterwards, so that no request is a part of the cost.
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            var answers = await Task.WhenAll(ports.Select(port => http.GetAsync($"http://127.0.0.1:{port}/leader", run.Stop)));
+            var byRole = costs.Zip(answers).ToLookup(worker => worker.Second.IsSuccessStatusCode, worker => worker.First);
+            Add(run, store, Names.Own, Role.Leader, byRole[true].Single());
+            Add(run, store, Names.Own, Role.Follower, byRole[false].First());
+        }
+        finally
+        {
+            foreach (var worker in workers)
+                await worker.DisposeAsync();
         }
     }
+
+    /// <summary>With the worker's settings of the runtime, which are thriftier than the usual ones.</summary>
+    private static async Task WebAsync(Run run, string who, string redis)
+    {
+        await using var web = new MeasuredProcess(
+            "web application", ["exec", "--runtimeconfig", "Workers.runtimeconfig.json", MeasuredProcess.Benchmarks, EmptyWebApplication.Word], ContenderCommand.Connection, redis);
+        var costs = await CostsAsync(web, run.Stop);
+        Add(run, Names.Worker, who, Role.Leader, costs);
+        Add(run, Names.Worker, who, Role.Follower, costs);
+    }
+
+    private static async Task<Costs> CostsAsync(MeasuredProcess process, CancellationToken stop)
+    {
+        await Task.Delay(s_warmUp, stop);
+        Costs costs = [];
+        for (var i = 0; i < Leases; i++)
+            costs.Add(await process.CostAsync(Elector.Lease, stop));
+        return costs;
+    }
+
+    private static void Add(Run run, string store, string who, Role role, Costs costs)
+    {
+        run.Add(new Figure(Names.Of(store, who, Names.IdleProcessor(role)), "% of a core", costs.ConvertAll(c => c.Percent)));
+        run.Add(new Figure(Names.Of(store, who, Names.WakeUps(role)), string.Empty, costs.ConvertAll(c => Math.Round(c.WakeUps, 1))));
+    }
+
+    private static int[] Ports(int count) => [.. Enumerable.Range(0, count).Select(_ => FreePorts.Next())];
+
+    private static string NodeAt(int port) => $"node-{port}";
 }

@@ -5,7 +5,7 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
 {
     private static readonly string[] s_heads = ["median", $"{Names.Own}:", "others:", ":"];
     private static readonly string[] s_otherStores = [Names.Etcd, Names.Quorum, Names.Files];
-    private static readonly string[] s_ends = [Names.Resigned, Names.Killed];
+    private static readonly string[] s_ofOtherStores = [Names.Resigned, Names.Killed, Names.IdleProcessor(Role.Follower), Names.WakeUps(Role.Follower)];
 
     public static FiguresTable Of(Findings findings) => new(findings.Rows.DistinctBy(r => r.Figure).ToDictionary(r => r.Figure));
 
@@ -16,7 +16,7 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
 
         The same on other stores:
 
-        {TextTable.Of(["median", .. s_otherStores.Select(s => $"{s}:")], s_ends.Select(OnOtherStores))}
+        {TextTable.Of(["median", .. s_otherStores.Select(s => $"{s}:")], s_ofOtherStores.Select(OnOtherStores))}
 
         To ask whether one leads takes {Cell(rows.GetValueOrDefault(Names.IsLeader))}, on any store.
         """;

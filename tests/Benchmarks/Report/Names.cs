@@ -38,9 +38,9 @@ internal static class Names
 
     public static string Memory(string store) => $"{Numbers.Text(ManyOn(store))} elections: memory";
 
-    public static string IdleProcessor(Role role) => $"{role.ToString().ToLowerInvariant()}: processor time";
+    public static string IdleProcessor(Role role) => $"idle {role.ToString().ToLowerInvariant()}: processor time";
 
-    public static string WakeUps(Role role) => $"{role.ToString().ToLowerInvariant()}: wake-ups in a second";
+    public static string WakeUps(Role role) => $"idle {role.ToString().ToLowerInvariant()}: wake-ups in a second";
 
     public static string Of(string store, string who, string what) => $"{store}, {who}: {what}";
 }
