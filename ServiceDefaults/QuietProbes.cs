@@ -4,7 +4,7 @@ using OpenTelemetry;
 namespace AspireElection.ServiceDefaults;
 
 /// <summary>
-/// Drops the traces of health probes, of the lines between peers and to open pages, and of who only looks: they would bury those of the elections. What
+/// Drops the traces of health probes, of the connections between peers and to open pages, and of who only looks: they would bury those of the elections. What
 /// is left is called by its path, which no request of ours has more than a few of.
 /// </summary>
 internal sealed class QuietProbes : BaseProcessor<Activity>

@@ -41,7 +41,7 @@ internal static partial class DatabaseUrl
     };
 
     /// <summary>
-    /// When a silent line is given up: the stores decide that for each of their sessions, by the lease. And how others are told of a
+    /// When a silent connection is given up: the stores decide that for each of their sessions, by the lease. And how others are told of a
     /// pooler, which the stores find out by themselves.
     /// </summary>
     private static readonly HashSet<string> WithoutEffect = new(StringComparer.OrdinalIgnoreCase)

@@ -25,7 +25,7 @@ internal static class ElectionStores
             new(OrdersOfAppHost.TokenVariable, settings.AdminToken),
         ]);
         if (store.Addresses.Redis is not null)
-            builder.AddRedisClient("redis", configureOptions: options => options.LeaveDeadLines(settings.Election.LeaseDuration));
+            builder.AddRedisClient("redis", configureOptions: options => options.LeaveDeadConnections(settings.Election.LeaseDuration));
         if (store.Addresses.Postgres is not null)
             builder.AddNpgsqlDataSource("postgres");
         builder.Services.AddSingleton(SqlMigration.InAssembly(typeof(ElectionStores).Assembly, "Migrations/"));
@@ -38,10 +38,10 @@ internal static class ElectionStores
     }
 
     /// <summary>
-    /// A line that a firewall has forgotten stays open and silent. The client leaves it after four times this limit, 20 s unless
+    /// A connection that a firewall has forgotten stays open and silent. The client leaves it after four times this limit, 20 s unless
     /// somebody has chosen another: a node would miss several leaders meanwhile.
     /// </summary>
-    private static void LeaveDeadLines(this ConfigurationOptions options, TimeSpan lease)
+    private static void LeaveDeadConnections(this ConfigurationOptions options, TimeSpan lease)
     {
         if (options.AsyncTimeout == s_usualTimeout)
             options.AsyncTimeout = (int)Math.Clamp(lease.TotalMilliseconds / 2, 1000, s_usualTimeout);

@@ -3,7 +3,7 @@ using AspireElection.Stores;
 
 namespace AspireElection.AspNetCore.Orders;
 
-/// <summary>The node's store as a drill leaves it: as if the line to it were down, or as if the leader forgot to renew.</summary>
+/// <summary>The node's store as a drill leaves it: as if the connection to it were down, or as if the leader forgot to renew.</summary>
 internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBehind(store.Kind)
 {
     public override string Promise => store.Promise;
@@ -28,7 +28,7 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBeh
     {
         drill.ThrowIfPaused();
         var answer = await store.RenewAsync(term, leaseDuration, cancellationToken);
-        // What was under way when the line went down has no answer.
+        // What was under way when the connection went down has no answer.
         drill.ThrowIfPaused();
         return answer;
     }

@@ -25,7 +25,7 @@ internal sealed class LastLeader(ElectionContext with)
     }
 
     /// <summary>
-    /// The line to the store broke. Where renewals are not told, the leader had the seat until now all the same, and so has renewed it within a
+    /// The connection to the store broke. Where renewals are not told, the leader had the seat until now all the same, and so has renewed it within a
     /// renew period.
     /// </summary>
     public void WasThere()

@@ -3,7 +3,7 @@ using AspireElection.Stores;
 namespace AspireElection.Hosting;
 
 /// <summary>
-/// A store in memory that has callers wait for its answers, as one at the end of a line does: to be waited for is code of its own.
+/// A store in memory that has callers wait for its answers, as a server does: to be waited for is code of its own.
 /// </summary>
 internal sealed class LateAnswers(IElectionStore store) : StoreBehind(store.Kind)
 {

@@ -144,7 +144,7 @@ public sealed class Candidacy
     }
 
     /// <summary>
-    /// A store calls this when it has reason to doubt the term that it granted (the line broke or came back, the
+    /// A store calls this when it has reason to doubt the term that it granted (the connection broke or came back, the
     /// server ended the session): the candidate renews at once, and the answer decides. Never blocks, may be called
     /// from any thread.
     /// </summary>

@@ -18,7 +18,7 @@ internal sealed class ConnectionSettings(NpgsqlDataSource source)
     public bool BehindSessionPooler { get; set; }
 
     /// <summary>Opens a session with the user's host, credentials and certificates, and settings of its own.</summary>
-    /// <param name="silence">For how long the line may be silent before the system looks whether it is up.</param>
+    /// <param name="silence">For how long the connection may be silent before the system looks whether it is up.</param>
     /// <param name="answer">The longest wait for an answer; a statement may set another one.</param>
     /// <param name="cancellationToken">Cancels the opening.</param>
     public async Task<NpgsqlConnection> OpenAsync(TimeSpan silence, TimeSpan answer, CancellationToken cancellationToken)

@@ -32,7 +32,7 @@ internal sealed class PostgresErrors
     public static bool IsTransient(Exception exception) => exception is PostgresException refused &&
         (AskToRepeat(refused, 0) || refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.UndefinedTable);
 
-    /// <summary>Whether the server or the line to it is to blame, rather than a caller or this code.</summary>
+    /// <summary>Whether the server or the connection to it is to blame, rather than a caller or this code.</summary>
     public static bool AreOfServer(Exception exception) =>
         exception is NpgsqlException or SocketException or IOException or TimeoutException;
 

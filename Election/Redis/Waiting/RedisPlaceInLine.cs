@@ -82,7 +82,7 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         _ = UnsubscribeAsync(end);
     }
 
-    /// <summary>The attempt at the end last told fails then, and says so; a line that comes back before costs nothing.</summary>
+    /// <summary>The attempt at the end last told fails then, and says so; a connection that comes back before costs nothing.</summary>
     public void ConnectionBroke()
     {
     }

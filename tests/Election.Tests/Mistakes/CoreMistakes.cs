@@ -23,7 +23,7 @@ internal static class CoreMistakes
         new("a late grant led with", "work begins, and callbacks are told, of a term whose trust is over already",
             new Edit(Lead, "if (_campaign.Stops || !leadership.IsTrusted)", "if (_campaign.Stops)"),
             new Edit(LeaderLoop, "if (whileLeading.Count > 0 && Leadership.IsTrusted)", "if (whileLeading.Count > 0)")),
-        new("another's term is no doubt", "over a wiped store whose line is up a leader believes until its next renewal, beside the new one",
+        new("another's term is no doubt", "over a wiped store whose connection is up a leader believes until its next renewal, beside the new one",
             new Edit(Seat, "        DoubtIfContradicted(sighting);\n", "")),
         new("unknown renewal taken as success", "OrionBeacon: two leaders for 36 s of a 40 s cut",
             new Edit(LeaderLoop, "            _renewAt = Clock.After(Times.RenewPeriod / 4);", "            Leadership.Extend(sentAt + Times.Trust.ToTicksOf(Clock));\n            _renewAt = Clock.After(Times.RenewPeriod / 4);")),
