@@ -39,8 +39,8 @@ public sealed partial class EtcdStore : IElectionStore
     {
     }
 
-    /// <summary>Over lines of the caller's.</summary>
-    internal EtcdStore(EtcdOptions options, TimeProvider clock, Func<int, EtcdLine>? connect)
+    /// <summary>Over connections of the caller's.</summary>
+    internal EtcdStore(EtcdOptions options, TimeProvider clock, Func<int, EtcdConnection>? connect)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(clock);
@@ -105,7 +105,7 @@ public sealed partial class EtcdStore : IElectionStore
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         _observations.ObserveAsync(election, cancellationToken);
 
-    /// <summary>Closes the lines to the server; seats that are still held end with their leases.</summary>
+    /// <summary>Closes the connections to the server; seats that are still held end with their leases.</summary>
     public ValueTask DisposeAsync()
     {
         foreach (var seat in _held.Values)

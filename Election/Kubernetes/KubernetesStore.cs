@@ -131,7 +131,7 @@ public sealed class KubernetesStore : IElectionStore
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
         (await Of(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
 
-    /// <summary>Closes the lines to the server; seats that are still held end with their leases.</summary>
+    /// <summary>Closes the connections to the server; seats that are still held end with their leases.</summary>
     public ValueTask DisposeAsync()
     {
         _disposed = true;

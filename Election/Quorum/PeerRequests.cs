@@ -80,7 +80,7 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
         }
     }
 
-    /// <summary>The same for what came over a line, where it is an answer.</summary>
+    /// <summary>The same for what came over a connection, where it is an answer.</summary>
     public void Hear(string peer, ReadOnlyMemory<byte> content) => _ = Bytes.TryRead(content, r =>
     {
         if ((MessageKind)r.ReadByte() == MessageKind.Answer)

@@ -19,10 +19,10 @@ public sealed class QuorumClient : IAsyncDisposable
 
     private readonly PeerList _peers;
     private readonly TimeProvider _clock;
-    private readonly PeerLines _lines;
+    private readonly PeerConnections _connections;
     private readonly PeerRequests _requests;
 
-    /// <summary>Opens lines to all peers, now and again when they break.</summary>
+    /// <summary>Opens connections to all peers, now and again when they break.</summary>
     /// <param name="peers">As on every peer.</param>
     /// <param name="initialLeaders">As on every peer; empty for all.</param>
     /// <param name="clusterKey">As on every peer.</param>
@@ -32,8 +32,8 @@ public sealed class QuorumClient : IAsyncDisposable
     {
         _peers = new PeerList(Claim.Client, peers, initialLeaders);
         _clock = clock;
-        _requests = new PeerRequests(clock, (peer, content) => _lines!.Send(peer, content));
-        _lines = new PeerLines(
+        _requests = new PeerRequests(clock, (peer, content) => _connections!.Send(peer, content));
+        _connections = new PeerConnections(
             _peers,
             new ClusterKey(clusterKey),
             clock,
@@ -91,7 +91,7 @@ public sealed class QuorumClient : IAsyncDisposable
         LedgerQuery.Log(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _lines.DisposeAsync();
+    public ValueTask DisposeAsync() => _connections.DisposeAsync();
 
     private async Task<byte[]> ReadAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
     {
@@ -127,5 +127,5 @@ public sealed class QuorumClient : IAsyncDisposable
         bool HasMajority() => _peers.Initial.Count(reached.Contains) > _peers.Initial.Count / 2;
     }
 
-    private void Hear(Line line, ReadOnlyMemory<byte> content) => _requests.Hear(line.Peer, content);
+    private void Hear(Connection connection, ReadOnlyMemory<byte> content) => _requests.Hear(connection.Peer, content);
 }

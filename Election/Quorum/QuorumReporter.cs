@@ -15,7 +15,7 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
     private readonly ConcurrentDictionary<string, int> _missing = new(StringComparer.Ordinal);
     private long _refused;
 
-    /// <summary>How many lines were refused so far.</summary>
+    /// <summary>How many connections were refused so far.</summary>
     public long Refusals => Interlocked.Read(ref _refused);
 
     public void Majority(string election, int reachable, int eligible)
@@ -44,10 +44,10 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
             QuorumLog.Failed(logger, election, trouble);
     }
 
-    public void LineFailed(string peer, Exception failure)
+    public void ConnectionFailed(string peer, Exception failure)
     {
-        if (IsTime($"line {peer}"))
-            QuorumLog.LineFailed(logger, peer, failure.GetType().Name, failure.Message.ReplaceLineEndings(" "));
+        if (IsTime($"connection {peer}"))
+            QuorumLog.ConnectionFailed(logger, peer, failure.GetType().Name, failure.Message.ReplaceLineEndings(" "));
     }
 
     public void Temporary(string folder) => QuorumLog.Temporary(logger, folder);
@@ -55,7 +55,7 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
     /// <param name="peer">Whose address it was, or who said to be it; empty for a stranger.</param>
     /// <param name="why">What was wrong.</param>
     /// <param name="incoming">Whether this peer refused, rather than was refused.</param>
-    public void Refused(string peer, LineRefusal why, bool incoming)
+    public void Refused(string peer, ConnectionRefusal why, bool incoming)
     {
         if (incoming)
         {
@@ -69,10 +69,10 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
         }
     }
 
-    private static string Text(LineRefusal why) => why switch
+    private static string Text(ConnectionRefusal why) => why switch
     {
-        LineRefusal.Key => "it has another cluster key; give all peers the same ELECTION_CLUSTER_KEY",
-        LineRefusal.List => "it has another list of peers or of initial leaders; give all peers the same ids",
+        ConnectionRefusal.Key => "it has another cluster key; give all peers the same ELECTION_CLUSTER_KEY",
+        ConnectionRefusal.List => "it has another list of peers or of initial leaders; give all peers the same ids",
         _ => "its list has another peer at this address, or this peer's own; correct the addresses",
     };
 

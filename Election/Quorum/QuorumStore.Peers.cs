@@ -16,11 +16,11 @@ public sealed partial class QuorumStore
 
     private int _answering;
 
-    private void Hear(Line line, ReadOnlyMemory<byte> content)
+    private void Hear(Connection connection, ReadOnlyMemory<byte> content)
     {
         var heard = Bytes.TryRead(content, r => (object?)((MessageKind)r.ReadByte() switch
         {
-            MessageKind.Protocol when line.Peer != Claim.Client => new Said(r.ReadString(), r.ReadMessage(line.Peer, _peers.Self)),
+            MessageKind.Protocol when connection.Peer != Claim.Client => new Said(r.ReadString(), r.ReadMessage(connection.Peer, _peers.Self)),
             MessageKind.Ask => new Asked(r.ReadString(), r.ReadInt64(), (Question)r.ReadByte(), r.ReadBlock()),
             MessageKind.Answer => new Answered(r.ReadInt64(), r.ReadBoolean() ? r.ReadBlock() : null),
             _ => null,
@@ -31,10 +31,10 @@ public sealed partial class QuorumStore
                 group.Hear(message);
                 break;
             case Asked asked:
-                _ = AnswerAsync(line, asked);
+                _ = AnswerAsync(connection, asked);
                 break;
             case Answered answered:
-                _requests.Hear(line.Peer, answered.Number, answered.Body);
+                _requests.Hear(connection.Peer, answered.Number, answered.Body);
                 break;
         }
     }
@@ -60,7 +60,7 @@ public sealed partial class QuorumStore
         }
     }
 
-    private async Task AnswerAsync(Line line, Asked asked)
+    private async Task AnswerAsync(Connection connection, Asked asked)
     {
         if (Interlocked.Increment(ref _answering) > MostQuestions)
         {
@@ -72,7 +72,7 @@ public sealed partial class QuorumStore
         try
         {
             using var limit = new CancellationTokenSource(AnswerLimit, _clock);
-            answer = await AnswerAsync(asked, line.Peer == Claim.Client, limit.Token);
+            answer = await AnswerAsync(asked, connection.Peer == Claim.Client, limit.Token);
         }
         catch (Exception failure) when (failure is StoreUnavailableException or OperationCanceledException or ObjectDisposedException or ArgumentException)
         {
@@ -83,7 +83,7 @@ public sealed partial class QuorumStore
             Interlocked.Decrement(ref _answering);
         }
 
-        line.Send(Bytes.Write(w =>
+        connection.Send(Bytes.Write(w =>
         {
             w.Write((byte)MessageKind.Answer);
             w.Write(asked.Number);

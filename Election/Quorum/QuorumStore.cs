@@ -31,7 +31,7 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
     private readonly PeerFolder _folder;
     private readonly TimeProvider _clock;
     private readonly QuorumReporter _reporter;
-    private readonly PeerLines _lines;
+    private readonly PeerConnections _connections;
     private readonly PeerRequests _requests;
     private readonly Action<string>? _dropped;
     private readonly ConcurrentDictionary<string, Lazy<Group>> _groups = new(StringComparer.Ordinal);
@@ -63,9 +63,9 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
         _reporter = new QuorumReporter(logger ?? NullLogger.Instance, clock, majority);
         if (_folder.IsTemporary)
             _reporter.Temporary(_folder.Root);
-        _requests = new PeerRequests(clock, (peer, content) => _lines!.Send(peer, content));
-        _lines = new PeerLines(
-            _peers, new ClusterKey(options.ClusterKey), clock, NewRandom(), () => IsCut(), Hear, _reporter.Refused, _reporter.LineFailed);
+        _requests = new PeerRequests(clock, (peer, content) => _connections!.Send(peer, content));
+        _connections = new PeerConnections(
+            _peers, new ClusterKey(options.ClusterKey), clock, NewRandom(), () => IsCut(), Hear, _reporter.Refused, _reporter.ConnectionFailed);
     }
 
     /// <inheritdoc/>
@@ -78,27 +78,27 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
     /// <summary>This peer's id.</summary>
     public string NodeId => _options.NodeId;
 
-    /// <summary>While it says so, nothing comes from other peers and nothing goes to them, as if the lines were down: for drills.</summary>
+    /// <summary>While it says so, nothing comes from other peers and nothing goes to them, as if the connections were down: for drills.</summary>
     public Func<bool> IsCut { get; set; } = static () => false;
 
-    /// <summary>How many lines of strangers, or of peers of another cluster, were refused so far.</summary>
-    internal long RefusedLines => _reporter.Refusals;
+    /// <summary>How many connections of strangers, or of peers of another cluster, were refused so far.</summary>
+    internal long RefusedConnections => _reporter.Refusals;
 
     /// <summary>
-    /// Serves a line that another peer opened: map <c>/quorum</c> to it. Who is at the other end has to prove that it has
-    /// the cluster's key. Ends when the line does.
+    /// Serves a connection that another peer opened: map <c>/quorum</c> to it. Who is at the other end has to prove that it has
+    /// the cluster's key. Ends when the connection does.
     /// </summary>
     public Task ServeAsync(WebSocket socket, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(socket);
-        return _lines.ServeAsync(socket, cancellationToken);
+        return _connections.ServeAsync(socket, cancellationToken);
     }
 
     /// <summary>
-    /// Ends all lines after what is still to be sent, within half a second. For a host that stops and whose web server
+    /// Ends all connections after what is still to be sent, within half a second. For a host that stops and whose web server
     /// waits for open requests; the store is of no more use then.
     /// </summary>
-    public Task CloseLinesAsync() => _lines.CloseAsync();
+    public Task CloseLinesAsync() => _connections.CloseAsync();
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -150,14 +150,14 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
             return;
         foreach (var group in _groups.Values)
             await group.Value.DisposeAsync();
-        await _lines.DisposeAsync();
+        await _connections.DisposeAsync();
         _folder.Dispose();
     }
 
     /// <summary>How many stand in line at this peer.</summary>
     internal Task<int> WaitingAsync(string election) => Of(election).WaitingAsync(CancellationToken.None);
 
-    void IGroupHost.Send(string election, RaftMessage message) => _lines.Send(message.To, ProtocolMessage(election, message));
+    void IGroupHost.Send(string election, RaftMessage message) => _connections.Send(message.To, ProtocolMessage(election, message));
 
     void IGroupHost.CutOff(string election, string path, long bytes) => _reporter.CutOff(election, path, bytes);
 

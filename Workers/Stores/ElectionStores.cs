@@ -34,7 +34,7 @@ internal static class ElectionStores
             return;
         builder.Services.AddQuorumPeer(quorum.ToOptions(settings.Election.NodeId));
         // Before the elections are added: what comes later stops earlier, and a leader needs its lines to resign.
-        builder.Services.AddHostedService<QuorumLines>();
+        builder.Services.AddHostedService<QuorumConnections>();
     }
 
     /// <summary>

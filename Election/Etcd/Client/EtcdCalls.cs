@@ -8,8 +8,8 @@ namespace AspireElection.Stores.Etcd;
 /// <summary>What was answered.</summary>
 /// <param name="Content">By the server.</param>
 /// <param name="SentAt">When the request was sent, as a timestamp.</param>
-/// <param name="Line">Over which line.</param>
-internal sealed record Answer<T>(T Content, long SentAt, EtcdLine Line);
+/// <param name="Connection">Over which connection.</param>
+internal sealed record Answer<T>(T Content, long SentAt, EtcdConnection Connection);
 
 /// <summary>Requests, each bounded in time; the next member is asked where one fails.</summary>
 internal sealed class EtcdCalls : IDisposable
@@ -20,15 +20,15 @@ internal sealed class EtcdCalls : IDisposable
     private readonly TimeProvider _clock;
     private readonly EtcdSession _session;
     private readonly KeyPrefix _prefix;
-    private readonly Func<int, EtcdLine> _connect;
+    private readonly Func<int, EtcdConnection> _connect;
     private readonly Outage _outage;
-    private EtcdLine _line;
+    private EtcdConnection _connection;
     private volatile bool _isDisposed;
 
     /// <param name="options">Where the server is.</param>
     /// <param name="clock">Of the node.</param>
-    /// <param name="connect">Opens a line to a member; default: over HTTP.</param>
-    public EtcdCalls(EtcdOptions options, TimeProvider clock, Func<int, EtcdLine>? connect = null)
+    /// <param name="connect">Opens a connection to a member; default: over HTTP.</param>
+    public EtcdCalls(EtcdOptions options, TimeProvider clock, Func<int, EtcdConnection>? connect = null)
     {
         _options = options;
         _clock = clock;
@@ -36,7 +36,7 @@ internal sealed class EtcdCalls : IDisposable
         _prefix = new KeyPrefix(options.KeyPrefix);
         var tls = EtcdTls.Of(options);
         _connect = connect ?? (member => new EtcdChannel(options, member, tls));
-        _line = _connect(0);
+        _connection = _connect(0);
         Time = new ServerTime(clock);
         _outage = new Outage(clock, AnswersAsync);
     }
@@ -51,7 +51,7 @@ internal sealed class EtcdCalls : IDisposable
     public async ValueTask<Answer<TxnResponse>> DoAsync(Txn step, CancellationToken cancellationToken, TimeSpan? bound = null, bool repeatable = true)
     {
         var request = _prefix.Before(step.Request);
-        var answer = await AskAsync((line, head) => line.Keys.TxnAsync(request, head).ResponseAsync, bound ?? RequestBound.Longest, cancellationToken, repeatable);
+        var answer = await AskAsync((connection, head) => connection.Keys.TxnAsync(request, head).ResponseAsync, bound ?? RequestBound.Longest, cancellationToken, repeatable);
         _prefix.Cut(answer.Content);
         return answer;
     }
@@ -61,16 +61,16 @@ internal sealed class EtcdCalls : IDisposable
     /// <param name="bound">How long to wait, over all members.</param>
     /// <param name="cancellationToken">Ends the wait, not what the server may be doing.</param>
     /// <param name="repeatable">Whether a request that may have been done already can be sent again.</param>
-    /// <param name="only">The one line to ask, once; null asks whoever answers.</param>
+    /// <param name="only">The one connection to ask, once; null asks whoever answers.</param>
     public async ValueTask<Answer<T>> AskAsync<T>(
-        Func<EtcdLine, CallOptions, Task<T>> request, TimeSpan bound, CancellationToken cancellationToken, bool repeatable = true, EtcdLine? only = null)
+        Func<EtcdConnection, CallOptions, Task<T>> request, TimeSpan bound, CancellationToken cancellationToken, bool repeatable = true, EtcdConnection? only = null)
     {
         var end = _clock.After(bound);
         // Of several members one may hang: it must leave time for the next.
         var share = _options.Endpoints.Count > 1 && only is null ? bound / 2 : bound;
         for (var attempt = 1; ; attempt++)
         {
-            var line = only ?? Volatile.Read(ref _line);
+            var connection = only ?? Volatile.Read(ref _connection);
             var begun = _clock.GetTimestamp();
             var left = _clock.Until(end);
             using var limit = new CancellationTokenSource(left < Pause ? Pause : left < share ? left : share, _clock);
@@ -79,8 +79,8 @@ internal sealed class EtcdCalls : IDisposable
             bool wasLeft;
             try
             {
-                var timing = Time.IsDue ? line.TimeAsync(share / 2, _clock) : null;
-                var answer = new Answer<T>(await _session.AskAsync(line, request, either.Token), begun, line);
+                var timing = Time.IsDue ? connection.TimeAsync(share / 2, _clock) : null;
+                var answer = new Answer<T>(await _session.AskAsync(connection, request, either.Token), begun, connection);
                 if (timing is not null)
                     Time.Hear(await timing);
                 return answer;
@@ -88,12 +88,12 @@ internal sealed class EtcdCalls : IDisposable
             catch (Exception exception) when (EtcdTrouble.Explains(exception))
             {
                 // By somebody else's request, which found it broken: this one may go on over the next.
-                wasLeft = line != Volatile.Read(ref _line);
+                wasLeft = connection != Volatile.Read(ref _connection);
                 // A caller that gives up says nothing of a member, unless it had waited long: its patience may end before the limit.
                 var gaveUp = cancellationToken.IsCancellationRequested;
                 var hung = limit.IsCancellationRequested || (gaveUp && _clock.GetElapsedTime(begun) >= share / 2);
                 if (hung || (!gaveUp && EtcdTrouble.IsOfMember(exception)))
-                    Leave(line, EtcdTrouble.IsRefusal(exception));
+                    Leave(connection, EtcdTrouble.IsRefusal(exception));
                 cancellationToken.ThrowIfCancellationRequested();
                 trouble = limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception;
             }
@@ -116,22 +116,22 @@ internal sealed class EtcdCalls : IDisposable
     /// <param name="cancellationToken">Ends it.</param>
     public async Task WatchAsync(WatchCreateRequest what, Action<WatchResponse> heard, CancellationToken cancellationToken)
     {
-        var line = Volatile.Read(ref _line);
+        var connection = Volatile.Read(ref _connection);
         using var limit = new CancellationTokenSource(RequestBound.Longest, _clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            await _session.AskAsync(line, WatchAsync, either.Token);
+            await _session.AskAsync(connection, WatchAsync, either.Token);
         }
         catch (Exception exception) when (EtcdTrouble.Explains(exception))
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (EtcdTrouble.IsOfMember(exception))
-                Leave(line, EtcdTrouble.IsRefusal(exception));
+                Leave(connection, EtcdTrouble.IsRefusal(exception));
             throw EtcdTrouble.Of(_options, limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception, RequestBound.Longest);
         }
 
-        async Task<bool> WatchAsync(EtcdLine over, CallOptions head)
+        async Task<bool> WatchAsync(EtcdConnection over, CallOptions head)
         {
             using var watch = over.Watches.Watch(head);
             await watch.RequestStream.WriteAsync(new WatchRequest { CreateRequest = _prefix.Before(what) }, either.Token);
@@ -162,7 +162,7 @@ internal sealed class EtcdCalls : IDisposable
     public void Dispose()
     {
         _isDisposed = true;
-        Volatile.Read(ref _line).Dispose();
+        Volatile.Read(ref _connection).Dispose();
         _session.Dispose();
     }
 
@@ -181,17 +181,17 @@ internal sealed class EtcdCalls : IDisposable
         }
     }
 
-    /// <summary>The next request goes to the next member. What else is on the line goes there, too: it may be half-open, and its watches would never end.</summary>
-    private void Leave(EtcdLine line, bool isRefusal)
+    /// <summary>The next request goes to the next member. What else is on the connection goes there, too: it may be half-open, and its watches would never end.</summary>
+    private void Leave(EtcdConnection connection, bool isRefusal)
     {
-        if (_isDisposed || line != Volatile.Read(ref _line) || (isRefusal && _options.Endpoints.Count == 1))
+        if (_isDisposed || connection != Volatile.Read(ref _connection) || (isRefusal && _options.Endpoints.Count == 1))
             return;
-        var next = _connect((line.Member + 1) % _options.Endpoints.Count);
-        var left = Interlocked.CompareExchange(ref _line, next, line) == line ? line : next;
+        var next = _connect((connection.Member + 1) % _options.Endpoints.Count);
+        var left = Interlocked.CompareExchange(ref _connection, next, connection) == connection ? connection : next;
         _ = CloseAsync(left);
     }
 
-    private static async Task CloseAsync(EtcdLine left)
+    private static async Task CloseAsync(EtcdConnection left)
     {
         // Not on this thread, which may be a leader's that renews: what waited for a watch goes on with it.
         await Task.Yield();

@@ -3,8 +3,8 @@ using Grpc.Net.Client;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>A line over HTTP/2.</summary>
-internal sealed class EtcdChannel : EtcdLine
+/// <summary>A connection over HTTP/2.</summary>
+internal sealed class EtcdChannel : EtcdConnection
 {
     private readonly HttpClient _http;
     private readonly GrpcChannel _channel;

@@ -12,7 +12,7 @@ internal static class EtcdLease
     public static async ValueTask<(long Id, long SentAt)> GrantAsync(this EtcdCalls calls, TimeSpan duration, CancellationToken cancellationToken)
     {
         var wanted = new LeaseGrantRequest { TTL = SecondsOf(duration) };
-        var answer = await calls.AskAsync((line, head) => line.Leases.LeaseGrantAsync(wanted, head).ResponseAsync, RequestBound.Of(duration), cancellationToken);
+        var answer = await calls.AskAsync((connection, head) => connection.Leases.LeaseGrantAsync(wanted, head).ResponseAsync, RequestBound.Of(duration), cancellationToken);
         var granted = answer.Content;
         if (granted.TTL <= wanted.TTL)
             return (granted.ID, answer.SentAt);
@@ -40,7 +40,7 @@ internal static class EtcdLease
         var done = await calls.DoAsync(step, cancellationToken, bound);
         if (await keeping is { } beside && WasKeptBeside(beside, done))
             return (done, Math.Min(beside.SentAt, done.SentAt));
-        var after = await calls.AskAsync(KeepAlive(lease), bound, cancellationToken, only: done.Line);
+        var after = await calls.AskAsync(KeepAlive(lease), bound, cancellationToken, only: done.Connection);
         return (done, after.Content.TTL > 0 ? done.SentAt : null);
     }
 
@@ -53,14 +53,14 @@ internal static class EtcdLease
     /// </summary>
     public static bool WasKeptBeside(Answer<LeaseKeepAliveResponse> kept, Answer<TxnResponse> done) =>
         kept.Content is { TTL: > 0, Header: { } then } && done.Content.Header is { RaftTerm: > 0 } now && then.RaftTerm >= now.RaftTerm &&
-        // One line may lead to a balancer before several.
-        kept.Line == done.Line && then.MemberId == now.MemberId;
+        // One connection may lead to a balancer before several.
+        kept.Connection == done.Connection && then.MemberId == now.MemberId;
 
     /// <summary>Whether there still is such a lease.</summary>
     public static async ValueTask<bool> LivesAsync(this EtcdCalls calls, long lease, TimeSpan bound, CancellationToken cancellationToken)
     {
         var asked = new LeaseTimeToLiveRequest { ID = lease };
-        var answer = await calls.AskAsync((line, head) => line.Leases.LeaseTimeToLiveAsync(asked, head).ResponseAsync, bound, cancellationToken);
+        var answer = await calls.AskAsync((connection, head) => connection.Leases.LeaseTimeToLiveAsync(asked, head).ResponseAsync, bound, cancellationToken);
         // In its last second it has 0; one that is gone has −1.
         return answer.Content.TTL >= 0;
     }
@@ -71,7 +71,7 @@ internal static class EtcdLease
         try
         {
             var revoked = new LeaseRevokeRequest { ID = lease };
-            await calls.AskAsync((line, head) => line.Leases.LeaseRevokeAsync(revoked, head).ResponseAsync, RequestBound.Leaving, CancellationToken.None);
+            await calls.AskAsync((connection, head) => connection.Leases.LeaseRevokeAsync(revoked, head).ResponseAsync, RequestBound.Leaving, CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {
@@ -93,9 +93,9 @@ internal static class EtcdLease
     }
 
     /// <summary>A stream of answers, of which one is asked for. For a lease that is gone it has no TTL.</summary>
-    private static Func<EtcdLine, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(long lease) => async (line, head) =>
+    private static Func<EtcdConnection, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(long lease) => async (connection, head) =>
     {
-        using var stream = line.Leases.LeaseKeepAlive(head);
+        using var stream = connection.Leases.LeaseKeepAlive(head);
         await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, head.CancellationToken);
         return await stream.ResponseStream.MoveNext(head.CancellationToken)
             ? stream.ResponseStream.Current

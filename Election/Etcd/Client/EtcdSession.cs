@@ -13,14 +13,14 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
     private string? _token;
 
     /// <summary>Sends a request with the token, and once more with a new one where the token may be why it was refused.</summary>
-    public async Task<T> AskAsync<T>(EtcdLine line, Func<EtcdLine, CallOptions, Task<T>> request, CancellationToken cancellationToken)
+    public async Task<T> AskAsync<T>(EtcdConnection connection, Func<EtcdConnection, CallOptions, Task<T>> request, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var token = await TokenAsync(line, cancellationToken);
+            var token = await TokenAsync(connection, cancellationToken);
             try
             {
-                return await request(line, Head(token, cancellationToken));
+                return await request(connection, Head(token, cancellationToken));
             }
             // A token from before a change of users is an invalid argument.
             catch (RpcException refused) when (attempt == 1 && token is not null && refused.StatusCode is StatusCode.Unauthenticated or StatusCode.InvalidArgument)
@@ -45,7 +45,7 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
     }
 
     /// <summary>Null where there is no user.</summary>
-    private async ValueTask<string?> TokenAsync(EtcdLine line, CancellationToken cancellationToken)
+    private async ValueTask<string?> TokenAsync(EtcdConnection connection, CancellationToken cancellationToken)
     {
         if (options.Username is null)
             return null;
@@ -58,7 +58,7 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
             if (Volatile.Read(ref _token) is { } renewed)
                 return renewed;
             var login = new AuthenticateRequest { Name = options.Username, Password = options.Password ?? string.Empty };
-            var token = (await line.Users.AuthenticateAsync(login, Head(null, cancellationToken))).Token;
+            var token = (await connection.Users.AuthenticateAsync(login, Head(null, cancellationToken))).Token;
             Volatile.Write(ref _token, token);
             return token;
         }

@@ -33,13 +33,13 @@ internal static class EtcdTrouble
 
     private static string Found(Exception exception, TimeSpan bound)
     {
-        var line = exception as HttpRequestException;
+        var http = exception as HttpRequestException;
         for (Exception? inner = exception; inner is not null; inner = inner.InnerException)
         {
-            line ??= inner as HttpRequestException;
+            http ??= inner as HttpRequestException;
             if (inner is AuthenticationException handshake)
                 return Handshake(handshake);
-            if (inner is SocketException { SocketErrorCode: var error } && line is { HttpRequestError: HttpRequestError.ConnectionError })
+            if (inner is SocketException { SocketErrorCode: var error } && http is { HttpRequestError: HttpRequestError.ConnectionError })
                 return $"is not reachable ({error}); start it, or correct its address";
         }
 
@@ -47,9 +47,9 @@ internal static class EtcdTrouble
         {
             TimeoutException => string.Create(
                 CultureInfo.InvariantCulture, $"did not answer within {bound.TotalMilliseconds:0} ms; look whether it is overloaded, stopped or cut off"),
-            _ when line is { HttpRequestError: HttpRequestError.NameResolutionError } => "is not known by its name; correct its address",
-            _ when line is { HttpRequestError: HttpRequestError.SecureConnectionError } => NoHandshake,
-            _ when line is not null => "broke the line, or is no etcd; write https:// if it wants TLS, give it a client certificate if it wants one, or look whether it is stopped",
+            _ when http is { HttpRequestError: HttpRequestError.NameResolutionError } => "is not known by its name; correct its address",
+            _ when http is { HttpRequestError: HttpRequestError.SecureConnectionError } => NoHandshake,
+            _ when http is not null => "broke the line, or is no etcd; write https:// if it wants TLS, give it a client certificate if it wants one, or look whether it is stopped",
             LoginRefusedException { StatusCode: StatusCode.InvalidArgument } => "refused the user or the password; correct them in the connection string",
             LoginRefusedException => "knows no users; take user and password out of the connection string, or enable its authentication",
             RpcException refused => Refused(refused.Status),

@@ -110,7 +110,7 @@ internal sealed class HeldSeat : IDisposable
     }
 
     /// <summary>
-    /// Tells the candidate to renew at once when its key is deleted, and whenever the line broke or came back: the
+    /// Tells the candidate to renew at once when its key is deleted, and whenever the connection broke or came back: the
     /// server behind it may have been restarted empty. The same watch tells that somebody came or went behind the leader.
     /// </summary>
     private async Task WatchAsync()

@@ -48,7 +48,7 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
             t => client.CoordinationV1.PatchNamespacedLeaseWithHttpMessagesAsync(patch, name, space, cancellationToken: t),
             bound, repeatable, [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancellationToken);
 
-    /// <summary>What changes from a version on, until the server ends it or its line breaks.</summary>
+    /// <summary>What changes from a version on, until the server ends it or its connection breaks.</summary>
     public async IAsyncEnumerable<(V1Lease Lease, bool IsDeleted)> WatchAsync(
         string name, string version, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// </remarks>
 internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease lease, WaitingLine line)
 {
-    /// <summary>Heartbeats of a leader between two that are written: its watch may hang on a dead line, which never ends by itself.</summary>
+    /// <summary>Heartbeats of a leader between two that are written: its watch may hang on a dead connection, which never ends by itself.</summary>
     private const int MostUnwritten = 20;
 
     private readonly ConcurrentDictionary<CandidateId, DateTimeOffset> _joined = new();
@@ -64,7 +64,7 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
         {
             if (lease.Silent.For(nodeTimeout).Count == 0)
                 return 0;
-            // Over a dead line everybody seems silent.
+            // Over a dead connection everybody seems silent.
             lease.EndWatch();
         }
 

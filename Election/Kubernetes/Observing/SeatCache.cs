@@ -5,8 +5,8 @@ namespace AspireElection.Stores.Kubernetes;
 
 /// <summary>What this process knows of one seat: the newest version of its Lease, watched for as long as somebody listens.</summary>
 /// <remarks>
-/// A watch ends at any time: by the server's will, because its version is no longer kept (410), or because the line broke. Each end is
-/// answered alike, by a look and a new watch from there. One over a dead line does not end: it is left when it was silent for so long that a
+/// A watch ends at any time: by the server's will, because its version is no longer kept (410), or because the connection broke. Each end is
+/// answered alike, by a look and a new watch from there. One over a dead connection does not end: it is left when it was silent for so long that a
 /// living leader would have renewed.
 /// </remarks>
 internal sealed class SeatCache(LeaseApi api, string name)

@@ -9,7 +9,7 @@ internal sealed partial class RaftState
     /// <summary>Each pause is twice the one before, up to this.</summary>
     private static readonly TimeSpan LongestRepeatPause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Far above what a line needs to come back; who is cut off for longer hears it from whoever stands.</summary>
+    /// <summary>Far above what a connection needs to come back; who is cut off for longer hears it from whoever stands.</summary>
     private static readonly TimeSpan LongestRepeating = TimeSpan.FromSeconds(30);
 
     /// <summary>The term that was <see cref="Lost"/> while the driver trusted in it; below zero for none.</summary>

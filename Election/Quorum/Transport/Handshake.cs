@@ -3,8 +3,8 @@ using System.Text;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>Why a line was refused.</summary>
-internal enum LineRefusal : byte
+/// <summary>Why a connection was refused.</summary>
+internal enum ConnectionRefusal : byte
 {
     None,
 
@@ -20,8 +20,8 @@ internal enum LineRefusal : byte
 
 /// <summary>
 /// How two peers prove to each other that both have the cluster's key: each signs the other's nonce together with who
-/// speaks to whom and which peers there are. What is said then is signed with a key of this line alone, so that nothing
-/// of another line, another direction or another time can be played back.
+/// speaks to whom and which peers there are. What is said then is signed with a key of this connection alone, so that nothing
+/// of another connection, another direction or another time can be played back.
 /// </summary>
 /// <remarks>
 /// Accepting side: version, nonce. Dialling side: its claim and signature. Accepting side: verdict and signature.
@@ -49,41 +49,41 @@ internal static class Handshake
     }
 
     /// <summary>The claim and whether it is true.</summary>
-    public static (Claim? Claim, LineRefusal Refusal) Judge(byte[] message, byte[] greeted, ClusterKey key, PeerList peers)
+    public static (Claim? Claim, ConnectionRefusal Refusal) Judge(byte[] message, byte[] greeted, ClusterKey key, PeerList peers)
     {
         if (message.Length <= ClusterKey.Size)
-            return (null, LineRefusal.Key);
+            return (null, ConnectionRefusal.Key);
         var text = message[..^ClusterKey.Size];
         if (!key.IsSigned(Bound("claim", text, greeted), message.AsSpan(^ClusterKey.Size..)) || Claim.Parse(text) is not { } claim)
-            return (null, LineRefusal.Key);
-        return (claim, claim.To != peers.Self || claim.From == peers.Self ? LineRefusal.Receiver
-            : !(claim.IsClient || peers.Others.ContainsKey(claim.From)) || !claim.Fingerprint.AsSpan().SequenceEqual(peers.Fingerprint) ? LineRefusal.List
-            : LineRefusal.None);
+            return (null, ConnectionRefusal.Key);
+        return (claim, claim.To != peers.Self || claim.From == peers.Self ? ConnectionRefusal.Receiver
+            : !(claim.IsClient || peers.Others.ContainsKey(claim.From)) || !claim.Fingerprint.AsSpan().SequenceEqual(peers.Fingerprint) ? ConnectionRefusal.List
+            : ConnectionRefusal.None);
     }
 
     /// <summary>A refused stranger is told nothing that the cluster's key would sign.</summary>
-    public static byte[] Verdict(LineRefusal refusal, Claim? claim, byte[] greeted, ClusterKey key) => claim is null
-        ? [(byte)LineRefusal.Key]
+    public static byte[] Verdict(ConnectionRefusal refusal, Claim? claim, byte[] greeted, ClusterKey key) => claim is null
+        ? [(byte)ConnectionRefusal.Key]
         : [(byte)refusal, .. key.Sign(Bound($"verdict {(int)refusal}", claim.ToBytes(), greeted))];
 
-    /// <summary>What the accepting side said; <see cref="LineRefusal.Key"/> where it could not sign it.</summary>
-    public static LineRefusal ReadVerdict(byte[] verdict, Claim claim, byte[] greeted, ClusterKey key)
+    /// <summary>What the accepting side said; <see cref="ConnectionRefusal.Key"/> where it could not sign it.</summary>
+    public static ConnectionRefusal ReadVerdict(byte[] verdict, Claim claim, byte[] greeted, ClusterKey key)
     {
-        if (verdict.Length != 1 + ClusterKey.Size || verdict[0] > (byte)LineRefusal.Receiver)
-            return LineRefusal.Key;
-        var refusal = (LineRefusal)verdict[0];
-        return key.IsSigned(Bound($"verdict {(int)refusal}", claim.ToBytes(), greeted), verdict.AsSpan(1)) ? refusal : LineRefusal.Key;
+        if (verdict.Length != 1 + ClusterKey.Size || verdict[0] > (byte)ConnectionRefusal.Receiver)
+            return ConnectionRefusal.Key;
+        var refusal = (ConnectionRefusal)verdict[0];
+        return key.IsSigned(Bound($"verdict {(int)refusal}", claim.ToBytes(), greeted), verdict.AsSpan(1)) ? refusal : ConnectionRefusal.Key;
     }
 
-    /// <summary>The keys of this one line: of what the dialling side says, and of what it is answered.</summary>
-    public static (byte[] Forth, byte[] Back) LineKeys(Claim claim, byte[] greeted, ClusterKey key) =>
+    /// <summary>The keys of this connection: of what the dialling side says, and of what it is answered.</summary>
+    public static (byte[] Forth, byte[] Back) ConnectionKeys(Claim claim, byte[] greeted, ClusterKey key) =>
         (key.Sign(Bound("forth", claim.ToBytes(), greeted)), key.Sign(Bound("back", claim.ToBytes(), greeted)));
 
     private static byte[] Bound(string what, byte[] text, byte[] greeted) =>
         [.. Encoding.ASCII.GetBytes($"aspire-election quorum {Version} {what}\n"), .. greeted, .. text];
 }
 
-/// <summary>Who speaks to whom over a line, and which peers it takes for the cluster.</summary>
+/// <summary>Who speaks to whom over a connection, and which peers it takes for the cluster.</summary>
 internal sealed record Claim(string From, string To, byte[] Fingerprint, byte[] Nonce)
 {
     /// <summary>In the place of a peer's id: somebody with the key who only asks.</summary>

@@ -3,7 +3,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>Keeps a line to one peer: dials, proves, sends, and dials again for as long as it is not disposed.</summary>
+/// <summary>Keeps a connection to one peer: dials, proves, sends, and dials again for as long as it is not disposed.</summary>
 internal sealed class PeerDial : IAsyncDisposable
 {
     private static readonly TimeSpan DialLimit = TimeSpan.FromSeconds(2);
@@ -23,10 +23,10 @@ internal sealed class PeerDial : IAsyncDisposable
     private readonly ClusterKey _key;
     private readonly HttpMessageInvoker _http;
     private readonly TimeProvider _clock;
-    private readonly Action<Line, ReadOnlyMemory<byte>> _heard;
-    private readonly Action<string, LineRefusal> _refused;
+    private readonly Action<Connection, ReadOnlyMemory<byte>> _heard;
+    private readonly Action<string, ConnectionRefusal> _refused;
     private readonly Action<string, Exception> _failed;
-    private readonly LineQueue _queue;
+    private readonly SendQueue _queue;
     private readonly Backoff _backoff;
     private readonly Wake _wake;
     private readonly CancellationTokenSource _closing = new();
@@ -42,13 +42,13 @@ internal sealed class PeerDial : IAsyncDisposable
         HttpMessageInvoker http,
         TimeProvider clock,
         Random random,
-        Action<Line, ReadOnlyMemory<byte>> heard,
-        Action<string, LineRefusal> refused,
+        Action<Connection, ReadOnlyMemory<byte>> heard,
+        Action<string, ConnectionRefusal> refused,
         Action<string, Exception> failed)
     {
         _from = from;
         _peer = peer;
-        _address = new UriBuilder(address) { Scheme = Uri.UriSchemeWs, Path = PeerLines.Path }.Uri;
+        _address = new UriBuilder(address) { Scheme = Uri.UriSchemeWs, Path = PeerConnections.Path }.Uri;
         _peers = peers;
         _key = key;
         _http = http;
@@ -56,13 +56,13 @@ internal sealed class PeerDial : IAsyncDisposable
         _heard = heard;
         _refused = refused;
         _failed = failed;
-        _queue = new LineQueue(clock);
+        _queue = new SendQueue(clock);
         _backoff = new Backoff(FirstPause, LongestPause, random);
         _wake = new Wake(clock, Slice);
         _running = Apart.Start(RunAsync);
     }
 
-    /// <summary>Sends as soon as there is a line; what waits for longer than a second is dropped.</summary>
+    /// <summary>Sends as soon as there is a connection; what waits for longer than a second is dropped.</summary>
     public void Send(byte[] content) => _queue.Add(content);
 
     /// <summary>The peer was heard: no reason to wait with the next attempt.</summary>
@@ -72,7 +72,7 @@ internal sealed class PeerDial : IAsyncDisposable
         _wake.Set();
     }
 
-    /// <summary>Waits until all is sent that was to be sent, as far as there is a line.</summary>
+    /// <summary>Waits until all is sent that was to be sent, as far as there is a connection.</summary>
     public async Task FlushAsync(TimeSpan limit)
     {
         for (var end = _clock.After(limit); _isUp && !_queue.IsIdle && _clock.GetTimestamp() < end;)
@@ -98,14 +98,14 @@ internal sealed class PeerDial : IAsyncDisposable
                 using var socket = new ClientWebSocket();
                 socket.Options.KeepAliveInterval = Probe;
                 socket.Options.KeepAliveTimeout = Probe;
-                var line = await DialAsync(socket);
+                var connection = await DialAsync(socket);
                 _isUp = true;
-                await line.RunAsync(_heard, _closing.Token);
+                await connection.RunAsync(_heard, _closing.Token);
             }
             catch (RefusedException refused)
             {
                 // A wrong setting does not mend itself within a second.
-                _refused(_peer, refused.LineRefusal);
+                _refused(_peer, refused.ConnectionRefusal);
             }
             catch (Exception away) when (away is WebSocketException or HttpRequestException or IOException or OperationCanceledException or TimeoutException)
             {
@@ -126,7 +126,7 @@ internal sealed class PeerDial : IAsyncDisposable
         }
     }
 
-    private async Task<Line> DialAsync(ClientWebSocket socket)
+    private async Task<Connection> DialAsync(ClientWebSocket socket)
     {
         using var limit = new CancellationTokenSource(DialLimit, _clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _closing.Token);
@@ -138,15 +138,15 @@ internal sealed class PeerDial : IAsyncDisposable
         await socket.SendAsync(Handshake.Write(claim, greeted, _key), either.Token);
         var refusal = await socket.ReceiveAsync(Handshake.Largest, either.Token) is { } verdict
             ? Handshake.ReadVerdict(verdict, claim, greeted, _key)
-            : throw new IOException("The peer closed the line.");
-        if (refusal != LineRefusal.None)
+            : throw new IOException("The peer closed the connection.");
+        if (refusal != ConnectionRefusal.None)
             throw new RefusedException(refusal);
         _backoff.Reset();
-        return new Line(socket, claim, dialled: true, Handshake.LineKeys(claim, greeted, _key), _queue, _clock);
+        return new Connection(socket, claim, dialled: true, Handshake.ConnectionKeys(claim, greeted, _key), _queue, _clock);
     }
 
-    private sealed class RefusedException(LineRefusal refusal) : Exception
+    private sealed class RefusedException(ConnectionRefusal refusal) : Exception
     {
-        public LineRefusal LineRefusal => refusal;
+        public ConnectionRefusal ConnectionRefusal => refusal;
     }
 }

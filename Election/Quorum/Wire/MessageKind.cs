@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What goes over a line, by its first byte.</summary>
+/// <summary>What goes over a connection, by its first byte.</summary>
 internal enum MessageKind : byte
 {
     Protocol = 1,

@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What one peer can ask another beside the protocol. The numbers go over lines.</summary>
+/// <summary>What one peer can ask another beside the protocol. The numbers go over connections.</summary>
 internal enum Question : byte
 {
     /// <summary>Members: each tells the other all that it knows.</summary>

@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Stores.Quorum.Wire;
 
-/// <summary>The parts of the protocol as bytes. The numbers are on disks and lines: they stay.</summary>
+/// <summary>The parts of the protocol as bytes. The numbers are on disks and connections: they stay.</summary>
 internal static class RaftBytes
 {
     public static void Write(this BinaryWriter writer, LogEntry entry)

@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Stores.Quorum.Wire;
 
-/// <summary>Messages of the protocol as bytes. Sender and receiver are those of the line, which has proved them.</summary>
+/// <summary>Messages of the protocol as bytes. Sender and receiver are those of the connection, which has proved them.</summary>
 /// <remarks>
 /// Peers of other releases read them as well: one with a field more or less is no message to them, and no log says so.
 /// </remarks>

@@ -29,9 +29,9 @@ internal static class EtcdFacts
         await calls.DoAsync(Txn.Of(Txn.Put(key, value, lease)), default);
 
     internal static async Task RevokeAsync(EtcdCalls calls, long lease) =>
-        await AskAsync(calls, (line, head) => line.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease }, head));
+        await AskAsync(calls, (connection, head) => connection.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease }, head));
 
     /// <summary>What the store itself does not ask.</summary>
-    internal static async Task<T> AskAsync<T>(EtcdCalls calls, Func<EtcdLine, CallOptions, AsyncUnaryCall<T>> request) =>
-        (await calls.AskAsync((line, head) => request(line, head).ResponseAsync, RequestBound.Longest, default)).Content;
+    internal static async Task<T> AskAsync<T>(EtcdCalls calls, Func<EtcdConnection, CallOptions, AsyncUnaryCall<T>> request) =>
+        (await calls.AskAsync((connection, head) => request(connection, head).ResponseAsync, RequestBound.Longest, default)).Content;
 }

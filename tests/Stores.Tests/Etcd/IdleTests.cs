@@ -14,9 +14,9 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
         var lease = TimeSpan.FromSeconds(2);
         await using var leader = new Candidate(Election, Store(), new ElectionOptions { NodeId = "leader", LeaseDuration = lease });
         await leader.UntilLeadingAsync().WaitAsync(Bound);
-        await using var line = await GrpcProxy.StartAsync(Server.ConnectionString);
+        await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString);
         await using var follower = new Candidate(
-            Election, Store(line.Address), new ElectionOptions { NodeId = "follower", LeaseDuration = lease });
+            Election, Store(proxy.Address), new ElectionOptions { NodeId = "follower", LeaseDuration = lease });
         await follower.StartAsync();
         await UntilInLine(2);
         await Until(() => follower.Members.Count == 2 && follower.Leader is not null, "it follows");
@@ -26,12 +26,12 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
         var rate = double.MaxValue;
         for (var window = 0; window < 3 && rate > 3; window++)
         {
-            var (before, started) = (line.Asked.Count, BootClock.Instance.GetTimestamp());
+            var (before, started) = (proxy.Asked.Count, BootClock.Instance.GetTimestamp());
             await Task.Delay(lease * Leases);
             var leases = BootClock.Instance.GetElapsedTime(started) / lease;
-            rate = (line.Asked.Count - before) / leases;
-            output.WriteLine(string.Join(' ', line.Asked.Skip(before).Select(a => a.Method)));
-            output.WriteLine($"{line.Asked.Count - before} requests in {leases:0.00} leases: {rate:0.00} a lease");
+            rate = (proxy.Asked.Count - before) / leases;
+            output.WriteLine(string.Join(' ', proxy.Asked.Skip(before).Select(a => a.Method)));
+            output.WriteLine($"{proxy.Asked.Count - before} requests in {leases:0.00} leases: {rate:0.00} a lease");
         }
 
         Assert.True(rate <= 3, $"{rate:0.00} requests a lease in the last of three windows");
@@ -42,8 +42,8 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
     [Fact]
     public async Task A_process_watches_the_terms_of_all_its_elections_over_one_stream()
     {
-        await using var line = await GrpcProxy.StartAsync(Server.ConnectionString);
-        var store = Store(line.Address);
+        await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString);
+        var store = Store(proxy.Address);
         List<IAsyncEnumerator<Sighting>> watching = [];
         for (var i = 0; i < 5; i++)
         {
@@ -52,7 +52,7 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
         }
 
         // A look for each, and one watch.
-        Assert.Equal(6, line.Asked.Count);
+        Assert.Equal(6, proxy.Asked.Count);
         foreach (var observer in watching)
         {
             var next = observer.MoveNextAsync().AsTask();
@@ -61,6 +61,6 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
             Assert.Equal("n", observer.Current.Leader?.NodeId);
         }
 
-        Assert.Equal(6, line.Asked.Count);
+        Assert.Equal(6, proxy.Asked.Count);
     }
 }

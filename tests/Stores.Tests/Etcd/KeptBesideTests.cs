@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 /// <summary>When a keep-alive proves something that was sent beside a step, not after it.</summary>
 public sealed class KeptBesideTests
 {
-    private readonly EtcdChannel _line = new(EtcdOptions.Parse("http://127.0.0.1:1"), 0, new());
+    private readonly EtcdChannel _connection = new(EtcdOptions.Parse("http://127.0.0.1:1"), 0, new());
     private readonly EtcdChannel _other = new(EtcdOptions.Parse("http://127.0.0.1:1"), 0, new());
 
     [Theory]
@@ -28,7 +28,7 @@ public sealed class KeptBesideTests
         Assert.False(EtcdLease.WasKeptBeside(Kept(0, 0, 2, elsewhere: false), Done(new())));
 
     private Answer<LeaseKeepAliveResponse> Kept(ulong member, ulong term, long time, bool elsewhere) =>
-        new(new() { Header = new() { MemberId = member, RaftTerm = term }, ID = 1, TTL = time }, 0, elsewhere ? _other : _line);
+        new(new() { Header = new() { MemberId = member, RaftTerm = term }, ID = 1, TTL = time }, 0, elsewhere ? _other : _connection);
 
-    private Answer<TxnResponse> Done(ResponseHeader head) => new(new() { Header = head }, 0, _line);
+    private Answer<TxnResponse> Done(ResponseHeader head) => new(new() { Header = head }, 0, _connection);
 }

@@ -29,7 +29,7 @@ public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
 
         using var calls = new EtcdCalls(options, BootClock.Instance);
         var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
-        var found = await EtcdFacts.AskAsync(calls, (line, head) => line.Keys.RangeAsync(all, head));
+        var found = await EtcdFacts.AskAsync(calls, (connection, head) => connection.Keys.RangeAsync(all, head));
         Assert.NotEmpty(found.Kvs);
         Assert.All(found.Kvs, k => Assert.Matches("^(shop|bank):", k.Key.ToStringUtf8()));
     }

@@ -13,29 +13,29 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
         const int Waiters = 6;
         var leading = Store();
         var held = await Acquire(leading, Stand("leader"));
-        var lines = new List<GrpcProxy>();
+        var proxies = new List<GrpcProxy>();
         try
         {
             var waiting = new List<Task<Grant>>();
             for (var i = 0; i < Waiters; i++)
             {
-                lines.Add(await GrpcProxy.StartAsync(Server.ConnectionString));
-                waiting.Add(Campaign(Store(lines[i].Address), Stand($"node-{i}")));
+                proxies.Add(await GrpcProxy.StartAsync(Server.ConnectionString));
+                waiting.Add(Campaign(Store(proxies[i].Address), Stand($"node-{i}")));
                 await UntilInLine(i + 2);
             }
 
-            await Until(() => lines.All(l => l.Count("Watch") == 1), "all watch");
-            var before = lines.ConvertAll(l => l.Asked.Count);
+            await Until(() => proxies.All(p => p.Count("Watch") == 1), "all watch");
+            var before = proxies.ConvertAll(p => p.Asked.Count);
             await leading.ReleaseAsync(held.Term, Ending);
             await waiting[0].WaitAsync(Bound);
             await Task.Delay(TimeSpan.FromMilliseconds(300));
-            Assert.True(lines[0].Asked.Count > before[0]);
-            Assert.Equal(before.Skip(1), lines.Skip(1).Select(l => l.Asked.Count));
+            Assert.True(proxies[0].Asked.Count > before[0]);
+            Assert.Equal(before.Skip(1), proxies.Skip(1).Select(p => p.Asked.Count));
         }
         finally
         {
-            foreach (var line in lines)
-                await line.DisposeAsync();
+            foreach (var proxy in proxies)
+                await proxy.DisposeAsync();
         }
     }
 
@@ -81,7 +81,7 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
         var held = await Acquire(Store(), Stand("leader"));
         var look = await LookAsync();
         await EtcdFacts.PutAsync(Admin, "elsewhere", "");
-        await EtcdFacts.AskAsync(Admin, (line, head) => line.Keys.CompactAsync(new CompactionRequest { Revision = look.Revision + 1 }, head));
+        await EtcdFacts.AskAsync(Admin, (connection, head) => connection.Keys.CompactAsync(new CompactionRequest { Revision = look.Revision + 1 }, head));
         using var watch = new WatchStream(Admin, look.Term!.Key, 1, _ => Assert.Fail("It was told something."), () => { });
         await Until(() => watch.Trouble is not null, "it ends");
         Assert.Contains("compacted", watch.Trouble!.Message, StringComparison.Ordinal);

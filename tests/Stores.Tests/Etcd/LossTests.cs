@@ -4,7 +4,7 @@ using Grpc.Net.Client;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>A server that loses its data, its line or its members.</summary>
+/// <summary>A server that loses its data, its connection or its members.</summary>
 public sealed class LossTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
@@ -37,7 +37,7 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         own.Kill();
         await own.RestartAsync(keepData: true);
         await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the server that is back");
-        await Until(() => Volatile.Read(ref doubts) > 0, "the leader renews at once when the line is back");
+        await Until(() => Volatile.Read(ref doubts) > 0, "the leader renews at once when the connection is back");
     }
 
     [Fact]

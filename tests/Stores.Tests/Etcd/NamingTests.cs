@@ -50,8 +50,8 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     {
         var leading = Store();
         var held = await Acquire(leading, Stand("leader"));
-        await using var line = new TcpProxy(Server.Port);
-        var store = Store($"http://127.0.0.1:{line.Port}");
+        await using var proxy = new TcpProxy(Server.Port);
+        var store = Store($"http://127.0.0.1:{proxy.Port}");
         var watches = new TaskCompletionSource();
         var told = SightedAsync(store, s =>
         {
@@ -64,12 +64,12 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         await UntilInLine(2);
         await UntilKnownAsync(leading, 1);
         // It hears of its term, and cannot ask whether it is true.
-        line.ToServer.Hold();
+        proxy.ToServer.Hold();
         await leading.ReleaseAsync(held.Term, Ending);
         await told.WaitAsync(Bound);
         Assert.False(leaving.IsCompleted);
         await leave.CancelAsync();
-        line.ToServer.Restore();
+        proxy.ToServer.Restore();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving.WaitAsync(Bound));
         await UntilInLine(0);
         Assert.True((await LookAsync()).Term is { Released: true, Holder.NodeId: "leaving" }, "it was named and did not give the term back");
@@ -108,11 +108,11 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     {
         var older = await PutAsync("older", TimeSpan.FromMinutes(1));
         var before = await PutAsync("before", TimeSpan.FromMinutes(1));
-        await using var line = await GrpcProxy.StartAsync(Server.ConnectionString);
-        var waiting = await CampaignBehindAsync(line, "next", 3);
+        await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString);
+        var waiting = await CampaignBehindAsync(proxy, "next", 3);
         var left = await LeaveAsync(before);
         // It was tried and refused by the time that the older one is watched; whoever takes it wrongly has it by then.
-        await Until(() => waiting.IsCompleted || line.Asked.Any(a => a.Method == "Watch" && WatchRequest.Parser.ParseFrom(a.Message).CreateRequest.Key.ToStringUtf8() == older.Key), "it waits behind the older one");
+        await Until(() => waiting.IsCompleted || proxy.Asked.Any(a => a.Method == "Watch" && WatchRequest.Parser.ParseFrom(a.Message).CreateRequest.Key.ToStringUtf8() == older.Key), "it waits behind the older one");
         Assert.Equal(left, (await LookAsync()).TermModified);
         await EtcdFacts.DeleteAsync(Admin, older.Key);
         Assert.Equal("next", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
@@ -212,9 +212,9 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     }
 
     /// <summary>A candidate behind whoever stands there, which is told of terms as well, as every candidate of the library is.</summary>
-    private async Task<Task<Grant>> CampaignBehindAsync(GrpcProxy line, string node, int inLine)
+    private async Task<Task<Grant>> CampaignBehindAsync(GrpcProxy proxy, string node, int inLine)
     {
-        var store = Store(line.Address);
+        var store = Store(proxy.Address);
         await SightedAsync(store, _ => true);
         var waiting = Campaign(store, Stand(node));
         await UntilInLine(inLine);

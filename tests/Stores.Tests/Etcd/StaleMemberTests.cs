@@ -60,7 +60,7 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
         await store.WriteAsync(grant.Term, "k", "first", Ending);
         await store.WriteAsync(grant.Term, "k", "second", Ending);
         var late = await hung.Task.WaitAsync(Bound);
-        await EtcdFacts.AskAsync(Admin, (line, head) => line.Keys.TxnAsync(late, head));
+        await EtcdFacts.AskAsync(Admin, (connection, head) => connection.Keys.TxnAsync(late, head));
         Assert.Equal("second", (await store.ReadAsync(Election, "k", Ending))["k"]);
     }
 

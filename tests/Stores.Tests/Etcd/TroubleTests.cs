@@ -15,13 +15,13 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task To_look_whether_a_slow_server_is_back_cuts_no_other_request()
     {
-        await using var line = new TcpProxy(Server.Port);
-        using var calls = new EtcdCalls(EtcdOptions.Parse($"http://127.0.0.1:{line.Port}"), BootClock.Instance);
+        await using var proxy = new TcpProxy(Server.Port);
+        using var calls = new EtcdCalls(EtcdOptions.Parse($"http://127.0.0.1:{proxy.Port}"), BootClock.Instance);
         var look = Txn.Of(Txn.Get(EtcdKeys.Terms));
         var before = await calls.DoAsync(look, Ending);
-        line.ToNode.Delay = TimeSpan.FromSeconds(1.3);
+        proxy.ToNode.Delay = TimeSpan.FromSeconds(1.3);
         var pause = calls.PauseAsync(Bound);
-        Assert.Same(before.Line, (await calls.DoAsync(look, Ending, repeatable: false)).Line);
+        Assert.Same(before.Connection, (await calls.DoAsync(look, Ending, repeatable: false)).Connection);
         await pause;
     }
 
@@ -66,10 +66,10 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
         await using var own = new EtcdServer();
         await own.StartAsync();
         using var admin = Calls(own.ConnectionString);
-        await EtcdFacts.AskAsync(admin, (line, head) => line.Users.UserAddAsync(new AuthUserAddRequest { Name = "root", Password = Secret }, head));
-        await EtcdFacts.AskAsync(admin, (line, head) => line.Users.UserGrantRoleAsync(new AuthUserGrantRoleRequest { User = "root", Role = "root" }, head));
-        await EtcdFacts.AskAsync(admin, (line, head) => line.Users.UserAddAsync(new AuthUserAddRequest { Name = "limited", Password = Secret }, head));
-        await EtcdFacts.AskAsync(admin, (line, head) => line.Users.AuthEnableAsync(new AuthEnableRequest(), head));
+        await EtcdFacts.AskAsync(admin, (connection, head) => connection.Users.UserAddAsync(new AuthUserAddRequest { Name = "root", Password = Secret }, head));
+        await EtcdFacts.AskAsync(admin, (connection, head) => connection.Users.UserGrantRoleAsync(new AuthUserGrantRoleRequest { User = "root", Role = "root" }, head));
+        await EtcdFacts.AskAsync(admin, (connection, head) => connection.Users.UserAddAsync(new AuthUserAddRequest { Name = "limited", Password = Secret }, head));
+        await EtcdFacts.AskAsync(admin, (connection, head) => connection.Users.AuthEnableAsync(new AuthEnableRequest(), head));
 
         await IsToldAsync(own.ConnectionString, "set a user and a password if it wants them");
         await IsToldAsync($"{own.ConnectionString};Username=root;Password={Wrong}", "refused the user or the password; correct them in the connection string");

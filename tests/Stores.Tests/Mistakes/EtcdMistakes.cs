@@ -77,7 +77,7 @@ internal static class EtcdMistakes
                 new Edit(Store + "Records/Fence.cs", " || (Token == term.Token && Holder != term.Candidate)", "")),
             Conforms("An_equal_token_of_another_holder_is_refused")),
         new(new("always the first endpoint", "one member that hangs is the end of the election",
-                new Edit(Store + "Client/EtcdCalls.cs", "(line.Member + 1) % _options.Endpoints.Count", "line.Member")),
+                new Edit(Store + "Client/EtcdCalls.cs", "(connection.Member + 1) % _options.Endpoints.Count", "connection.Member")),
             Loses("The_next_endpoint_is_asked_where_one_refuses_and_where_one_hangs")),
         new(new("a token for ever", "etcd forgets them when it restarts, and after five minutes",
                 new Edit(Store + "Client/EtcdSession.cs", "attempt == 1 && token", "attempt == 0 && token")),

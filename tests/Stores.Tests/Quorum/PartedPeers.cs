@@ -4,7 +4,7 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Quorum;
 
-/// <summary>Workers as processes, with a line of its own from each to each, so that they can be parted into groups.</summary>
+/// <summary>Workers as processes, with a connection of its own from each to each, so that they can be parted into groups.</summary>
 internal sealed class PartedPeers : IAsyncDisposable
 {
     public const string Key = "the key of parted peers";
@@ -13,7 +13,7 @@ internal sealed class PartedPeers : IAsyncDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("quorum-peers-").FullName;
     private readonly Dictionary<string, int> _ports = [];
-    private readonly Dictionary<(string From, string To), TcpProxy> _lines = [];
+    private readonly Dictionary<(string From, string To), TcpProxy> _connections = [];
     private readonly Dictionary<string, WorkerProcess> _processes = [];
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(5) };
     private readonly string _flags;
@@ -30,7 +30,7 @@ internal sealed class PartedPeers : IAsyncDisposable
         foreach (var from in peers.Ids)
         {
             foreach (var to in peers.Ids.Where(to => to != from))
-                peers._lines[(from, to)] = new TcpProxy(peers._ports[to]);
+                peers._connections[(from, to)] = new TcpProxy(peers._ports[to]);
         }
 
         try
@@ -50,7 +50,7 @@ internal sealed class PartedPeers : IAsyncDisposable
 
     public void Start(string id, string? key = null, string? more = null)
     {
-        var list = string.Join(',', Ids.Select(to => $"{to}=http://127.0.0.1:{(to == id ? _ports[to] : _lines[(id, to)].Port)}"));
+        var list = string.Join(',', Ids.Select(to => $"{to}=http://127.0.0.1:{(to == id ? _ports[to] : _connections[(id, to)].Port)}"));
         _processes[id] = new WorkerProcess(
             $"--store quorum --node-id {id} --peers {list} --data-dir \"{_folder}\" --status-line false {_flags} {more}",
             $"ELECTION_CLUSTER_KEY={key ?? Key}",
@@ -62,17 +62,17 @@ internal sealed class PartedPeers : IAsyncDisposable
     /// <summary>Nothing passes between the group and the others.</summary>
     public void Part(IReadOnlyCollection<string> group)
     {
-        foreach (var ((from, to), line) in _lines)
+        foreach (var ((from, to), connection) in _connections)
         {
             if (group.Contains(from) != group.Contains(to))
-                line.BlackHole();
+                connection.BlackHole();
         }
     }
 
     public void Heal()
     {
-        foreach (var line in _lines.Values)
-            line.Heal();
+        foreach (var connection in _connections.Values)
+            connection.Heal();
     }
 
     /// <summary>Who leads, where all of these say the same.</summary>
@@ -148,8 +148,8 @@ internal sealed class PartedPeers : IAsyncDisposable
     {
         foreach (var process in _processes.Values)
             await process.DisposeAsync();
-        foreach (var line in _lines.Values)
-            await line.DisposeAsync();
+        foreach (var connection in _connections.Values)
+            await connection.DisposeAsync();
         _http.Dispose();
         Directory.Delete(_folder, recursive: true);
     }

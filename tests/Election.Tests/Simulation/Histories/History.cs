@@ -229,10 +229,10 @@ internal sealed class History
 
     private long GrantOf(Leadership held) => Reigns.Find(r => r.Leadership == held)?.GrantedAt ?? Time.Now;
 
-    public void BreakAllLines()
+    public void BreakAllConnections()
     {
         foreach (var node in Nodes)
-            node.Line?.Break();
+            node.Connection?.Break();
     }
 
     public void Began(Reign reign)

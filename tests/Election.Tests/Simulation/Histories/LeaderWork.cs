@@ -15,7 +15,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
     public const string Once = "migrations";
     public const string Periodic = "cache-warming";
 
-    private readonly Line _register = node.RegisterLine!;
+    private readonly Connection _register = node.RegisterConnection!;
     private readonly Host _host = node.Host!;
 
     /// <summary>Runs of the work that have not ended.</summary>

@@ -33,9 +33,9 @@ internal sealed class Node
     /// <summary>Its present life; null while it has none.</summary>
     public Host? Host { get; private set; }
 
-    public Line? Line { get; private set; }
+    public Connection? Connection { get; private set; }
 
-    public Line? RegisterLine { get; private set; }
+    public Connection? RegisterConnection { get; private set; }
 
     public Candidate? Candidate { get; private set; }
 
@@ -83,8 +83,8 @@ internal sealed class Node
         host.Clock.WallOffset = TimeSpan.FromTicks(WallOffset);
         Host = host;
         StartedAt = _history.Time.Now;
-        Line = new Line(_history, host, _history.Server, new Weather(dice.For(2), _plan.UsualDelay, resends: _plan.Kind != StoreKind.Lease));
-        RegisterLine = new Line(_history, host, _history.Register, new Weather(dice.For(3), _plan.UsualDelay, resends: false));
+        Connection = new Connection(_history, host, _history.Server, new Weather(dice.For(2), _plan.UsualDelay, resends: _plan.Kind != StoreKind.Lease));
+        RegisterConnection = new Connection(_history, host, _history.Register, new Weather(dice.For(3), _plan.UsualDelay, resends: false));
         FaultActions.Greet(_history, this);
         host.Post(_ => Begin(host, dice.For(4)), null);
     }
@@ -168,7 +168,7 @@ internal sealed class Node
     private void Begin(Host host, Dice dice)
     {
         var options = OptionsOf(_priority);
-        var store = _history.Server.NewClient(Line!);
+        var store = _history.Server.NewClient(Connection!);
         Work = new LeaderWork(_history, this, _plan, dice);
         options.WhileLeading.Add(Work.WriteAsync);
         var candidate = new Candidate(Election, store, options, null, host.Clock, host.Threads, dice);
@@ -218,20 +218,20 @@ internal sealed class Node
         Gone();
     }
 
-    /// <summary>The process has ended; the other side hears of it unless the line is cut.</summary>
+    /// <summary>The process has ended; the other side hears of it unless the connection is cut.</summary>
     private void Gone()
     {
         EndReign();
-        var (line, registerLine) = (Line!, RegisterLine!);
+        var (connection, registerConnection) = (Connection!, RegisterConnection!);
         Host = null;
         Candidate = null;
         Sides = [];
         IsLeaving = false;
-        Line = null;
-        RegisterLine = null;
+        Connection = null;
+        RegisterConnection = null;
         Work = null;
-        line.ProcessEnded();
-        registerLine.ProcessEnded();
+        connection.ProcessEnded();
+        registerConnection.ProcessEnded();
     }
 
     private void EndReign()

@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What a ledger answers when lines are slow or silent, or more is written than there is room for.</summary>
+/// <summary>What a ledger answers when connections are slow or silent, or more is written than there is room for.</summary>
 public sealed class LedgerTests
 {
     private const string Election = "e";

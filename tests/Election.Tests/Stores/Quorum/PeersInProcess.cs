@@ -82,7 +82,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
         await Task.WhenAll(Stores.Select(ConnectedAsync));
     }
 
-    /// <summary>A line takes its time where all cores are busy with other tests: no fact is about that.</summary>
+    /// <summary>A connection takes its time where all cores are busy with other tests: no fact is about that.</summary>
     private static async Task ConnectedAsync(QuorumStore store)
     {
         for (var attempt = 1; ; attempt++)

@@ -59,7 +59,7 @@ public sealed class UseQuorumTests
         var app = builder.Build();
         var peer = app.Services.GetRequiredService<QuorumStore>();
         PeersInProcess.MapQuorum(app, peer);
-        // The web server would wait for the lines of the others.
+        // The web server would wait for the connections of the others.
         app.Lifetime.ApplicationStopping.Register(() => _ = peer.CloseLinesAsync());
         return app;
     }

@@ -69,10 +69,10 @@ internal sealed class HandsOverAtOnce(History history) : Checker(history)
 
     /// <summary>Whoever gives the seat back has its own part to do; it may have ended since.</summary>
     private static bool IsFair(Node node, long since) =>
-        node is not { Host: { } host, Line: { } line } || (host.Runs && host.RunsSince <= since && line.Weather.IsFair && line.Weather.FairSince <= since);
+        node is not { Host: { } host, Connection: { } connection } || (host.Runs && host.RunsSince <= since && connection.Weather.IsFair && connection.Weather.FairSince <= since);
 
     /// <summary>It stands, and nothing has disturbed it.</summary>
     private static bool IsReady(Node node, long since) =>
-        node is { TakesPart: true, Host: { Runs: true } host, Line: { IsUp: true } line } && node.StartedAt <= since && node.ResignedAt <= since && node.LedUntil <= since &&
-        host.RunsSince <= since && line.Weather.IsFair && line.Weather.FairSince <= since && line.ConnectedSince <= since;
+        node is { TakesPart: true, Host: { Runs: true } host, Connection: { IsUp: true } connection } && node.StartedAt <= since && node.ResignedAt <= since && node.LedUntil <= since &&
+        host.RunsSince <= since && connection.Weather.IsFair && connection.Weather.FairSince <= since && connection.ConnectedSince <= since;
 }

@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal sealed class OneLeader(History history) : Checker(history)
 {
-    /// <summary>What is promised where the line is up.</summary>
+    /// <summary>What is promised where the connection is up.</summary>
     private static readonly long s_untilTold = TimeSpan.FromMilliseconds(50).Ticks;
 
     public override void Look()
@@ -51,7 +51,7 @@ internal sealed class OneLeader(History history) : Checker(history)
     private long RoundTrip => History.Plan.UsualDelay * (History.Plan.Kind == StoreKind.Folder ? 20 : 4);
 
     /// <summary>For how long a request for the seat may be on its way that was sent before its sender was told of anything.</summary>
-    private long UnderWay(Reign reign) => reign.Node.Line is { } line && line.Weather.IsFair && line.Weather.FairSince + History.Plan.Lease.Ticks < reign.GrantedAt
+    private long UnderWay(Reign reign) => reign.Node.Connection is { } connection && connection.Weather.IsFair && connection.Weather.FairSince + History.Plan.Lease.Ticks < reign.GrantedAt
         ? RoundTrip
         : History.Plan.Lease.Ticks;
 
@@ -60,14 +60,14 @@ internal sealed class OneLeader(History history) : Checker(history)
     {
         var trust = History.Plan.Lease - (History.Plan.Margin ?? History.Plan.Lease / 10);
         var endOfTrust = brokenAt + old.Host.Clock.InTrueTime(trust.Ticks);
-        var line = old.Node.Line!;
+        var connection = old.Node.Connection!;
         // What was held up keeps up what comes after it, for a lease at most.
-        var isUp = line.IsConnected && line.Weather.IsFair && line.Weather.FairSince + History.Plan.Lease.Ticks < brokenAt &&
-            old.Host.RunsSince <= brokenAt && (told || line.ConnectedSince + History.Plan.Lease.Ticks < brokenAt);
+        var isUp = connection.IsConnected && connection.Weather.IsFair && connection.Weather.FairSince + History.Plan.Lease.Ticks < brokenAt &&
+            old.Host.RunsSince <= brokenAt && (told || connection.ConnectedSince + History.Plan.Lease.Ticks < brokenAt);
         if (!isUp)
             return endOfTrust;
         // Who is not told of the break itself is told of the next leader, and asks.
-        var heard = told ? Math.Max(brokenAt, line.ConnectedSince) : Math.Max(brokenAt, succeededAt) + RoundTrip;
+        var heard = told ? Math.Max(brokenAt, connection.ConnectedSince) : Math.Max(brokenAt, succeededAt) + RoundTrip;
         return Math.Min(endOfTrust, heard + s_untilTold);
     }
 }

@@ -71,9 +71,9 @@ internal sealed class TakesOverInTime(History history) : Checker(history)
     /// <summary>From when on a node certainly stands; never where it does not, or is disturbed now.</summary>
     private long ReadyAt(Node node)
     {
-        if (node is not { TakesPart: true, Host: { Runs: true } host, Line: { IsUp: true } line } || !line.Weather.IsFair)
+        if (node is not { TakesPart: true, Host: { Runs: true } host, Connection: { IsUp: true } connection } || !connection.Weather.IsFair)
             return long.MaxValue;
-        var since = Math.Max(Math.Max(node.StartedAt, host.RunsSince), Math.Max(line.ConnectedSince, Math.Max(line.Weather.FairSince, Math.Max(node.LedUntil, node.ResignedAt))));
+        var since = Math.Max(Math.Max(node.StartedAt, host.RunsSince), Math.Max(connection.ConnectedSince, Math.Max(connection.Weather.FairSince, Math.Max(node.LedUntil, node.ResignedAt))));
         return since <= 0 ? Return : since + Return;
     }
 }

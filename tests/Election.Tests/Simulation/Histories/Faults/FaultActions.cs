@@ -49,20 +49,20 @@ internal static class FaultActions
         {
             if (fault.Kind == FaultKind.Crash)
                 node.Start();
-            else if (IsOfLine(fault.Kind))
+            else if (IsOfConnection(fault.Kind))
             {
-                node.Line?.Weather.End(fault, history.Time.Now);
-                node.RegisterLine?.Weather.End(fault, history.Time.Now);
+                node.Connection?.Weather.End(fault, history.Time.Now);
+                node.RegisterConnection?.Weather.End(fault, history.Time.Now);
             }
         }
     }
 
-    /// <summary>A new life of a node meets the faults that act on its line.</summary>
+    /// <summary>A new life of a node meets the faults that act on its connection.</summary>
     public static void Greet(History history, Node node)
     {
         foreach (var fault in history.ActingFaults)
         {
-            if (fault.Hits(node.Index) && IsOfLine(fault.Kind))
+            if (fault.Hits(node.Index) && IsOfConnection(fault.Kind))
                 Act(node, fault);
         }
     }
@@ -72,7 +72,7 @@ internal static class FaultActions
         switch (fault.Kind)
         {
             case FaultKind.Cut:
-                node.Line?.Break();
+                node.Connection?.Break();
                 break;
             case FaultKind.Pause:
                 node.Host?.Pause(fault.Length);
@@ -103,11 +103,11 @@ internal static class FaultActions
 
     private static void Act(Node node, Fault fault)
     {
-        node.Line?.Weather.Begin(fault);
+        node.Connection?.Weather.Begin(fault);
         if (fault.Kind is FaultKind.Delay or FaultKind.LostReplies)
-            node.RegisterLine?.Weather.Begin(fault);
+            node.RegisterConnection?.Weather.Begin(fault);
     }
 
-    private static bool IsOfLine(FaultKind kind) => kind is FaultKind.Delay or FaultKind.LostRequests or FaultKind.LostReplies
+    private static bool IsOfConnection(FaultKind kind) => kind is FaultKind.Delay or FaultKind.LostRequests or FaultKind.LostReplies
         or FaultKind.LostNews or FaultKind.Errors or FaultKind.Partition or FaultKind.PartitionOfRequests or FaultKind.PartitionOfReplies;
 }

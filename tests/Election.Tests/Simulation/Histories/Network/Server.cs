@@ -53,7 +53,7 @@ internal abstract class Server(History history, double rate)
         IsUp = false;
         _hanging.Clear();
         Stopped(losesData);
-        history.BreakAllLines();
+        history.BreakAllConnections();
     }
 
     public void Start()
@@ -79,10 +79,10 @@ internal abstract class Server(History history, double rate)
     }
 
     /// <summary>A connection is gone, as the server sees it.</summary>
-    public abstract void Disconnected(Line line);
+    public abstract void Disconnected(Connection connection);
 
     /// <summary>A store client for one life of one host.</summary>
-    public abstract IElectionStore NewClient(Line line);
+    public abstract IElectionStore NewClient(Connection connection);
 
     protected abstract void Stopped(bool losesData);
 

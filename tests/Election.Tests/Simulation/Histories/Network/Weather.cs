@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>What becomes of the messages on one line now: the faults that act on it, and how long a message takes.</summary>
+/// <summary>What becomes of the messages on one connection now: the faults that act on it, and how long a message takes.</summary>
 /// <param name="dice">Chance.</param>
 /// <param name="usualDelay">About how long a message takes where nothing fails, in ticks.</param>
 /// <param name="resends">What is lost is sent again and late, rather than never heard of: one connection that keeps its order.</param>
@@ -13,7 +13,7 @@ internal sealed class Weather(Dice dice, long usualDelay, bool resends)
 
     public bool IsFair => _acting.Count == 0;
 
-    /// <summary>When the last fault on the line ended; the world's beginning when there was none.</summary>
+    /// <summary>When the last fault on the connection ended; the world's beginning when there was none.</summary>
     public long FairSince { get; private set; } = long.MinValue;
 
     public void Begin(Fault fault) => _acting.Add(fault);

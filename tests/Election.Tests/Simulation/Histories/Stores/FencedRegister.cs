@@ -26,11 +26,11 @@ internal sealed class FencedRegister(History history) : Server(history, 1)
     {
     }
 
-    public override void Disconnected(Line line)
+    public override void Disconnected(Connection connection)
     {
     }
 
-    public override IElectionStore NewClient(Line line) => throw new NotSupportedException("It holds no elections.");
+    public override IElectionStore NewClient(Connection connection) => throw new NotSupportedException("It holds no elections.");
 
     protected override void Stopped(bool losesData)
     {

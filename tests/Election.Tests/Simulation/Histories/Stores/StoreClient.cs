@@ -1,15 +1,15 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>What all clients of simulated stores have in common: bounded requests, members and ledger.</summary>
-internal abstract class StoreClient(Line line, Func<MemberRows> members, Func<Ledger> ledger, Func<DateTimeOffset> serverTime) : IElectionStore
+internal abstract class StoreClient(Connection connection, Func<MemberRows> members, Func<Ledger> ledger, Func<DateTimeOffset> serverTime) : IElectionStore
 {
     protected static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
     public abstract string Kind { get; }
 
-    protected Line Line => line;
+    protected Connection Connection => connection;
 
-    protected TimeProvider Clock => line.Host.Clock;
+    protected TimeProvider Clock => connection.Host.Clock;
 
     public abstract ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken);
 
@@ -55,7 +55,7 @@ internal abstract class StoreClient(Line line, Func<MemberRows> members, Func<Le
         string what, Action<IAnswer<T>> atServer, TimeSpan bound, CancellationToken cancellationToken, Action<T>? late = null)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var unanswered = line.AskAsync<T>(what, atServer);
+        var unanswered = connection.AskAsync<T>(what, atServer);
         try
         {
             return await unanswered.WaitAsync(bound, Clock, cancellationToken);

@@ -2,7 +2,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
 /// Chance from one seed: the same on every machine and every version of .NET, and quick to make, because each host and
-/// each line has its own, so that dropping one fault changes little of what the others draw.
+/// each connection has its own, so that dropping one fault changes little of what the others draw.
 /// </summary>
 internal sealed class Dice : Random
 {

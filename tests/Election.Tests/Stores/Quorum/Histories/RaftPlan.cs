@@ -54,7 +54,7 @@ internal sealed class RaftPlan
     {
         Seed = seed;
         _dice = new Dice(seed);
-        // Crash after crash while votes are under way, and all at once on a line on which everything crosses.
+        // Crash after crash while votes are under way, and all at once on a network on which everything crosses.
         var storm = _dice.Hits(0.25);
         var count = _dice.Pick(1, 2, 3, 3, 3, 3, 4, 5, 5);
         var leases = _dice.Hits(0.7) ? [1000] : new long[] { 600, 1000, 1500 };

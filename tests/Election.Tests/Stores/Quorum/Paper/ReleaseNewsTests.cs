@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
-/// <summary>That a seat was given back is news which lines may lose: who has not heard it waits for a lease that is over.</summary>
+/// <summary>That a seat was given back is news which connections may lose: who has not heard it waits for a lease that is over.</summary>
 public sealed class ReleaseNewsTests
 {
     private static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
@@ -22,7 +22,7 @@ public sealed class ReleaseNewsTests
         Assert.Single(_group.Events<SeatVacated>("b"));
     }
 
-    // Said once it was lost with a line, and all waited for the end of a lease that its leader had given back. Who stands knows better.
+    // Said once it was lost with a connection, and all waited for the end of a lease that its leader had given back. Who stands knows better.
     [Fact]
     public void A_release_that_was_not_heard_is_said_by_who_stands()
     {
@@ -79,9 +79,9 @@ public sealed class ReleaseNewsTests
         _group.RunWithin(100, () => _group["a"].Leads);
     }
 
-    // Its line was down for longer than the first repeats take. Bound as it is, it asks nobody.
+    // Its connection was down for longer than the first repeats take. Bound as it is, it asks nobody.
     [Fact]
-    public void A_release_is_said_until_a_line_is_back()
+    public void A_release_is_said_until_a_connection_is_back()
     {
         Elect("a", LongLease);
         _group.Stand("b", lease: LongLease);

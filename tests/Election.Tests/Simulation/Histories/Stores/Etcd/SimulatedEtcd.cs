@@ -23,8 +23,8 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
         LastTerm is { Released: false } last && last.Token == term.Token && last.Holder == term.Candidate && _data.Find(last.Key)?.CreateRevision == last.Created &&
         _leases.TryGetValue(last.Lease, out var lease) && lease.EndsAt > Now ? InTrueTime(lease.EndsAt - Now) : null;
 
-    public override IElectionStore NewClient(Line line) =>
-        new EtcdStore(EtcdOptions.Parse("http://simulated"), line.Host.Clock, _ => new SimulatedEtcdLine(this, line));
+    public override IElectionStore NewClient(Connection connection) =>
+        new EtcdStore(EtcdOptions.Parse("http://simulated"), connection.Host.Clock, _ => new SimulatedEtcdConnection(this, connection));
 
     /// <summary>All keys are deleted: whoever watches its own hears of it. The leases live on.</summary>
     public override void Wipe()
@@ -34,7 +34,7 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
         History.Forgot();
     }
 
-    public override void Disconnected(Line line) => _watches.RemoveAll(w => w.Line == line);
+    public override void Disconnected(Connection connection) => _watches.RemoveAll(w => w.Connection == connection);
 
     /// <summary>What a request is called in the log of a history, and by the checkers.</summary>
     public static string NameOf(object request) => request switch
@@ -133,7 +133,7 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
             var told = new WatchResponse { Header = Head() };
             told.Events.AddRange(changed.Where(watch.Concerns));
             if (told.Events.Count > 0)
-                watch.Line.Tell(() => watch.Tell(told));
+                watch.Connection.Tell(() => watch.Tell(told));
         }
     }
 

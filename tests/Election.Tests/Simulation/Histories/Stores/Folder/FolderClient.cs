@@ -12,17 +12,17 @@ internal sealed class FolderClient : StoreClient, ISeatFolder
     private readonly List<Action> _listeners = [];
     private readonly HashSet<FolderFile> _locked = [];
 
-    public FolderClient(FolderServer server, Line line, History history)
-        : base(line, () => server.Members, () => server.Ledger, () => server.UtcNow)
+    public FolderClient(FolderServer server, Connection connection, History history)
+        : base(connection, () => server.Members, () => server.Ledger, () => server.UtcNow)
     {
         (_server, _history) = (server, history);
-        _seat = new FileSeat(this, line.Host.Clock);
+        _seat = new FileSeat(this, connection.Host.Clock);
         _observations = new Observations(Kind, _seat.Watch);
     }
 
     public override string Kind => "file";
 
-    public Line Owner => Line;
+    public Connection Owner => Connection;
 
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {

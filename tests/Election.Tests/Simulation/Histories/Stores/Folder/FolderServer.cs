@@ -14,9 +14,9 @@ internal sealed class FolderServer(History history, double rate) : Server(histor
 
     public Ledger Ledger { get; private set; } = new(history);
 
-    public override IElectionStore NewClient(Line line)
+    public override IElectionStore NewClient(Connection connection)
     {
-        var client = new FolderClient(this, line, History);
+        var client = new FolderClient(this, connection, History);
         _clients.Add(client);
         return client;
     }
@@ -30,13 +30,13 @@ internal sealed class FolderServer(History history, double rate) : Server(histor
         History.Forgot();
     }
 
-    public override void Disconnected(Line line)
+    public override void Disconnected(Connection connection)
     {
         // The system unlocks the files of a process that ended.
-        foreach (var file in _files.Values.Where(f => f.Owner.Owner == line && f.Name.EndsWith(WaitingLine.Extension, StringComparison.Ordinal)).ToArray())
+        foreach (var file in _files.Values.Where(f => f.Owner.Owner == connection && f.Name.EndsWith(WaitingLine.Extension, StringComparison.Ordinal)).ToArray())
             Delete(file.Name);
-        if (!line.Host.IsAlive)
-            _clients.RemoveAll(c => c.Owner == line);
+        if (!connection.Host.IsAlive)
+            _clients.RemoveAll(c => c.Owner == connection);
     }
 
     public IReadOnlyList<string> Names(string extension) => [.. _files.Keys.Where(n => n.EndsWith(extension, StringComparison.Ordinal))];

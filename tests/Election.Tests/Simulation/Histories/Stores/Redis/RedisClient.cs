@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The client library as the store sees it, over a simulated line: requests, subscriptions, and the end of the connection.</summary>
+/// <summary>The client library as the store sees it, over a simulated connection: requests, subscriptions, and its end.</summary>
 internal sealed class RedisClient
 {
     private static readonly RedisScript[] s_scripts =
@@ -22,25 +22,25 @@ internal sealed class RedisClient
     private EventHandler<ConnectionFailedEventArgs>? _restored;
     private TaskCompletionSource<RedisResult>? _renewal;
 
-    public RedisClient(SimulatedRedis server, Line line)
+    public RedisClient(SimulatedRedis server, Connection connection)
     {
-        (_server, Line) = (server, line);
-        Connection = Answered.By<IConnectionMultiplexer>(OfConnection);
+        (_server, Connection) = (server, connection);
+        Multiplexer = Answered.By<IConnectionMultiplexer>(OfMultiplexer);
         _database = Answered.By<IDatabase>(OfDatabase);
         _subscriber = Answered.By<ISubscriber>(OfSubscriber);
-        line.Broke += () => _failed?.Invoke(this, null!);
-        line.CameBack += () =>
+        connection.Broke += () => _failed?.Invoke(this, null!);
+        connection.CameBack += () =>
         {
             // The client library subscribes again by itself.
             foreach (var name in Subscriptions.Wanted)
-                _ = ForgetAboutAsync(line.AskAsync("subscribe", Subscriptions.Listen(name)));
+                _ = ForgetAboutAsync(connection.AskAsync("subscribe", Subscriptions.Listen(name)));
             _restored?.Invoke(this, null!);
         };
     }
 
-    public IConnectionMultiplexer Connection { get; }
+    public IConnectionMultiplexer Multiplexer { get; }
 
-    public Line Line { get; }
+    public Connection Connection { get; }
 
     public Subscriptions Subscriptions { get; } = new();
 
@@ -50,7 +50,7 @@ internal sealed class RedisClient
             heard(RedisChannel.Literal(channel), message);
     }
 
-    private object? OfConnection(string method, object?[] with)
+    private object? OfMultiplexer(string method, object?[] with)
     {
         switch (method)
         {
@@ -67,7 +67,7 @@ internal sealed class RedisClient
                     "GetSubscriber" => _subscriber,
                     "GetServers" => Array.Empty<IServer>(),
                     "GetEndPoints" => Array.Empty<System.Net.EndPoint>(),
-                    "get_IsConnected" => Line.IsUp,
+                    "get_IsConnected" => Connection.IsUp,
                     "get_Configuration" => string.Empty,
                     _ => throw new NotSupportedException(method),
                 };
@@ -101,7 +101,7 @@ internal sealed class RedisClient
         string[] names = [.. keys.Select(k => (string)k!)];
         string[] arguments = [.. values.Select(v => (string)v!)];
         var answer = AskAsync(s_names[script], () => Result(_server.Run(s_scripts[script], names, arguments)));
-        return Line.Mistake == WorldMistake.ReplyOfAnEarlierRequest && s_scripts[script] == RedisScript.Renew ? AnyRenewalAsync(answer) : answer;
+        return Connection.Mistake == WorldMistake.ReplyOfAnEarlierRequest && s_scripts[script] == RedisScript.Renew ? AnyRenewalAsync(answer) : answer;
     }
 
     private async Task<HashEntry[]> ReadAsync(RedisKey key)
@@ -114,7 +114,7 @@ internal sealed class RedisClient
     {
         try
         {
-            return await Line.AskAsync(what, atServer);
+            return await Connection.AskAsync(what, atServer);
         }
         catch (StoreUnavailableException lost)
         {

@@ -20,22 +20,22 @@ internal sealed class SimulatedRedis : Server
             : null;
     }
 
-    public override IElectionStore NewClient(Line line)
+    public override IElectionStore NewClient(Connection connection)
     {
-        var client = new RedisClient(this, line);
+        var client = new RedisClient(this, connection);
         _clients.Add(client);
-        var store = new RedisStore(client.Connection, line.Host.Clock);
+        var store = new RedisStore(client.Multiplexer, connection.Host.Clock);
         return History.Plan.StoreHasNoBounds ? new InterceptedStore(store) { OnRenew = ForEverAsync } : store;
     }
 
     public override void Wipe() => Forget("wiped", told: false);
 
-    public override void Disconnected(Line line)
+    public override void Disconnected(Connection connection)
     {
-        foreach (var client in _clients.Where(c => c.Line == line))
+        foreach (var client in _clients.Where(c => c.Connection == connection))
             client.Subscriptions.Forget();
-        if (!line.Host.IsAlive)
-            _clients.RemoveAll(c => c.Line == line);
+        if (!connection.Host.IsAlive)
+            _clients.RemoveAll(c => c.Connection == connection);
     }
 
     /// <summary>Runs a script, and tells the checkers what it did.</summary>
@@ -86,7 +86,7 @@ internal sealed class SimulatedRedis : Server
             if (!client.Subscriptions.Contains(channel))
                 continue;
             heard++;
-            client.Line.Tell(() => client.Hear(channel, message));
+            client.Connection.Tell(() => client.Hear(channel, message));
         }
 
         return heard;

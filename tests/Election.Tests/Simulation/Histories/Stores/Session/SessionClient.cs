@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
 /// The store of one process: its seats and its observers are the real ones; only what they say to the server goes over the
-/// simulated line.
+/// simulated connection.
 /// </summary>
 internal sealed class SessionClient : StoreClient, ISeatServer
 {
@@ -16,20 +16,20 @@ internal sealed class SessionClient : StoreClient, ISeatServer
     private readonly PostgresObservation _observation;
     private readonly Observations _observers;
 
-    public SessionClient(SessionServer server, Line line)
-        : base(line, () => server.Tables.MembersOf(History.Election), () => server.Tables.Ledger, () => server.UtcNow)
+    public SessionClient(SessionServer server, Connection connection)
+        : base(connection, () => server.Tables.MembersOf(History.Election), () => server.Tables.Ledger, () => server.UtcNow)
     {
         _server = server;
         var errors = new PostgresErrors("Host=simulated;Username=sim");
-        _seats = new PostgresSeats(this, errors, Clock, line.Host.Threads);
-        _observation = new PostgresObservation(() => Listening = new ListeningEnd(this, server), errors, Clock, line.Host.Threads);
+        _seats = new PostgresSeats(this, errors, Clock, connection.Host.Threads);
+        _observation = new PostgresObservation(() => Listening = new ListeningEnd(this, server), errors, Clock, connection.Host.Threads);
         _observers = new Observations(Kind, _observation.WatchOf);
-        line.Broke += ConnectionBroke;
+        connection.Broke += ConnectionBroke;
     }
 
     public override string Kind => "postgres";
 
-    public Line Owner => Line;
+    public Connection Owner => Connection;
 
     /// <summary>As the server knows it: a listening session is open.</summary>
     public bool Listens { get; set; }
@@ -58,13 +58,13 @@ internal sealed class SessionClient : StoreClient, ISeatServer
 
     public async Task<ISeatSession> OpenAsync(Candidacy first, CancellationToken cancellationToken)
     {
-        // Npgsql gives up after 15 s; but what it sends meanwhile goes on a connection of its own, which finds a line that is whole again.
+        // Npgsql gives up after 15 s; but what it sends meanwhile goes on a connection of its own, which finds a network that is whole again.
         var backend = await MappedAsync(AskAsync(
             "open a session", () => _server.Open(this), _server.Lease, cancellationToken, late: backend => _ = CloseAsync(backend)));
         var end = new SeatEnd(this, _server, backend, first.LeaseDuration);
         _open.Add(end);
         // It may have ended before its opening was heard of.
-        if (_ended.Contains(end.Pid) || !Line.IsUp)
+        if (_ended.Contains(end.Pid) || !Connection.IsUp)
             end.End();
         return end;
     }

@@ -22,9 +22,9 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     public SessionTables Tables => _tables ??= new SessionTables(History, _backends.ContainsKey, holder => _backends.Values.Any(b => b.Holder == holder));
 
-    public override IElectionStore NewClient(Line line)
+    public override IElectionStore NewClient(Connection connection)
     {
-        var client = new SessionClient(this, line);
+        var client = new SessionClient(this, connection);
         _clients.Add(client);
         return client;
     }
@@ -189,19 +189,19 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     public override void Wipe() => throw new NotSupportedException("No history empties the tables under living leaders.");
 
-    public override void Disconnected(Line line)
+    public override void Disconnected(Connection connection)
     {
-        foreach (var backend in _backends.Values.Where(b => b.Client.Owner == line).ToArray())
+        foreach (var backend in _backends.Values.Where(b => b.Client.Owner == connection).ToArray())
         {
-            if (line.Host.IsAlive)
+            if (connection.Host.IsAlive)
                 Break(backend, "a holder's connection was reset");
             End(backend, tell: false);
         }
 
-        foreach (var client in _clients.Where(c => c.Owner == line))
+        foreach (var client in _clients.Where(c => c.Owner == connection))
             client.Listens = false;
-        if (!line.Host.IsAlive)
-            _clients.RemoveAll(c => c.Owner == line);
+        if (!connection.Host.IsAlive)
+            _clients.RemoveAll(c => c.Owner == connection);
     }
 
     protected override void Stopped(bool losesData)

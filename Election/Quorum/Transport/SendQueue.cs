@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Quorum.Transport;
 /// What waits to be sent to one peer, bounded: the oldest is dropped, and what is old when its turn comes is not sent.
 /// Everything that is sent is asked or said again by its sender where it matters.
 /// </summary>
-internal sealed class LineQueue(TimeProvider clock)
+internal sealed class SendQueue(TimeProvider clock)
 {
     private const int Most = 256;
 

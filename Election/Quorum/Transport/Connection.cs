@@ -3,16 +3,16 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>One end of a line whose other end has proved that it has the key: sends what is queued, tells what is heard.</summary>
-internal sealed class Line(WebSocket socket, Claim claim, bool dialled, (byte[] Forth, byte[] Back) keys, LineQueue queue, TimeProvider clock)
+/// <summary>One end of a connection whose other end has proved that it has the key: sends what is queued, tells what is heard.</summary>
+internal sealed class Connection(WebSocket socket, Claim claim, bool dialled, (byte[] Forth, byte[] Back) keys, SendQueue queue, TimeProvider clock)
 {
-    /// <summary>A frozen peer takes bytes until the buffers are full; then the line is given up.</summary>
+    /// <summary>A frozen peer takes bytes until the buffers are full; then the connection is given up.</summary>
     private static readonly TimeSpan SendLimit = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromMilliseconds(100);
 
-    private readonly LineSeal _sending = new(dialled ? keys.Forth : keys.Back);
-    private readonly LineSeal _receiving = new(dialled ? keys.Back : keys.Forth);
+    private readonly FrameSeal _sending = new(dialled ? keys.Forth : keys.Back);
+    private readonly FrameSeal _receiving = new(dialled ? keys.Back : keys.Forth);
 
     /// <summary>Who is at the other end; <see cref="Claim.Client"/> for somebody who only asks.</summary>
     public string Peer => dialled ? claim.To : claim.From;
@@ -20,7 +20,7 @@ internal sealed class Line(WebSocket socket, Claim claim, bool dialled, (byte[] 
     public void Send(byte[] content) => queue.Add(content);
 
     /// <summary>Until one of both ends closes it, or it breaks, or something comes that is not signed as it should be.</summary>
-    public async Task RunAsync(Action<Line, ReadOnlyMemory<byte>> heard, CancellationToken cancellationToken)
+    public async Task RunAsync(Action<Connection, ReadOnlyMemory<byte>> heard, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
@@ -38,7 +38,7 @@ internal sealed class Line(WebSocket socket, Claim claim, bool dialled, (byte[] 
         }
     }
 
-    /// <summary>So that the other end reads to the end what was sent: a line that is torn down may lose its last words.</summary>
+    /// <summary>So that the other end reads to the end what was sent: a connection that is torn down may lose its last words.</summary>
     private async Task SayGoodbyeAsync()
     {
         if (socket.State is not (WebSocketState.Open or WebSocketState.CloseReceived))
@@ -56,7 +56,7 @@ internal sealed class Line(WebSocket socket, Claim claim, bool dialled, (byte[] 
         }
     }
 
-    private async Task ReceiveAsync(Action<Line, ReadOnlyMemory<byte>> heard, CancellationToken cancellationToken)
+    private async Task ReceiveAsync(Action<Connection, ReadOnlyMemory<byte>> heard, CancellationToken cancellationToken)
     {
         while (await socket.ReceiveAsync(Frames.Largest, cancellationToken) is { } frame && _receiving.Open(frame) is { } content)
             heard(this, content);
@@ -70,7 +70,7 @@ internal sealed class Line(WebSocket socket, Claim claim, bool dialled, (byte[] 
         }
         catch (Exception broken) when (broken is WebSocketException or IOException or OperationCanceledException or TimeoutException or ObjectDisposedException)
         {
-            // The line is over, for whichever reason; who dialled it dials again.
+            // The connection is over, for whichever reason; who dialled it dials again.
         }
     }
 }

@@ -3,8 +3,8 @@ using System.Net.WebSockets;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>The lines of one peer with all others: those that it dialled, and those that others dialled to it.</summary>
-internal sealed class PeerLines : IAsyncDisposable
+/// <summary>The connections of one peer with all others: those that it dialled, and those that others dialled to it.</summary>
+internal sealed class PeerConnections : IAsyncDisposable
 {
     /// <summary>Where a peer answers others, on the address that is in the list.</summary>
     public const string Path = "/quorum";
@@ -19,8 +19,8 @@ internal sealed class PeerLines : IAsyncDisposable
     private readonly ClusterKey _key;
     private readonly TimeProvider _clock;
     private readonly Func<bool> _isCut;
-    private readonly Action<Line, ReadOnlyMemory<byte>> _heard;
-    private readonly Action<string, LineRefusal, bool> _refused;
+    private readonly Action<Connection, ReadOnlyMemory<byte>> _heard;
+    private readonly Action<string, ConnectionRefusal, bool> _refused;
     private readonly Dictionary<string, PeerDial> _dials;
     private readonly ConcurrentDictionary<string, CancellationTokenSource> _accepted = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _closing = new();
@@ -41,18 +41,18 @@ internal sealed class PeerLines : IAsyncDisposable
     /// <param name="clock">Bounds every wait.</param>
     /// <param name="random">Spreads attempts.</param>
     /// <param name="isCut">Whether nothing may come or go now.</param>
-    /// <param name="heard">Told what a peer said, and over which line it can be answered; must not block.</param>
+    /// <param name="heard">Told what a peer said, and over which connection it can be answered; must not block.</param>
     /// <param name="refused">Told of a peer's address that refused this one, or (true) of somebody whom this one refused.</param>
-    /// <param name="failed">Told of the peer to which a line ended as none should.</param>
+    /// <param name="failed">Told of the peer to which a connection ended as none should.</param>
     /// <param name="client">Only asks, and is no peer itself.</param>
-    public PeerLines(
+    public PeerConnections(
         PeerList peers,
         ClusterKey key,
         TimeProvider clock,
         Random random,
         Func<bool> isCut,
-        Action<Line, ReadOnlyMemory<byte>> heard,
-        Action<string, LineRefusal, bool> refused,
+        Action<Connection, ReadOnlyMemory<byte>> heard,
+        Action<string, ConnectionRefusal, bool> refused,
         Action<string, Exception>? failed = null,
         bool client = false)
     {
@@ -71,25 +71,25 @@ internal sealed class PeerLines : IAsyncDisposable
             StringComparer.Ordinal);
     }
 
-    /// <summary>Sends to a peer, as far as there is a line or will be within a second.</summary>
+    /// <summary>Sends to a peer, as far as there is a connection or will be within a second.</summary>
     public void Send(string peer, byte[] content)
     {
         if (!_isCut() && _dials.TryGetValue(peer, out var dial))
             dial.Send(content);
     }
 
-    /// <summary>Serves a line that somebody dialled, until it ends.</summary>
+    /// <summary>Serves a connection that somebody dialled, until it ends.</summary>
     public async Task ServeAsync(WebSocket socket, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closing.Token);
         try
         {
-            if (await ProveAsync(socket, ending.Token) is not { } line)
+            if (await ProveAsync(socket, ending.Token) is not { } connection)
                 return;
-            if (line.Peer == Claim.Client)
-                await line.RunAsync(Hear, ending.Token);
+            if (connection.Peer == Claim.Client)
+                await connection.RunAsync(Hear, ending.Token);
             else
-                await ServePeerAsync(line, ending);
+                await ServePeerAsync(connection, ending);
         }
         catch (Exception broken) when (broken is WebSocketException or IOException or OperationCanceledException or TimeoutException)
         {
@@ -118,28 +118,28 @@ internal sealed class PeerLines : IAsyncDisposable
         _http.Dispose();
     }
 
-    private async Task ServePeerAsync(Line line, CancellationTokenSource ending)
+    private async Task ServePeerAsync(Connection connection, CancellationTokenSource ending)
     {
-        // The newest counts: a peer that was restarted leaves a line behind that nobody has closed yet.
+        // The newest counts: a peer that was restarted leaves a connection behind that nobody has closed yet.
         CancellationTokenSource? older = null;
-        _accepted.AddOrUpdate(line.Peer, ending, (_, before) =>
+        _accepted.AddOrUpdate(connection.Peer, ending, (_, before) =>
         {
             older = before;
             return ending;
         });
         CancelQuietly(older);
-        _dials[line.Peer].DialNow();
+        _dials[connection.Peer].DialNow();
         try
         {
-            await line.RunAsync(Hear, ending.Token);
+            await connection.RunAsync(Hear, ending.Token);
         }
         finally
         {
-            _accepted.TryRemove(new(line.Peer, ending));
+            _accepted.TryRemove(new(connection.Peer, ending));
         }
     }
 
-    private async Task<Line?> ProveAsync(WebSocket socket, CancellationToken cancellationToken)
+    private async Task<Connection?> ProveAsync(WebSocket socket, CancellationToken cancellationToken)
     {
         if (Interlocked.Increment(ref _strangers) > MostStrangers)
         {
@@ -157,8 +157,8 @@ internal sealed class PeerLines : IAsyncDisposable
                 return null;
             var (claim, refusal) = Handshake.Judge(message, nonce, _key, _peers);
             await socket.SendAsync(Handshake.Verdict(refusal, claim, nonce, _key), either.Token);
-            if (refusal == LineRefusal.None)
-                return new Line(socket, claim!, dialled: false, Handshake.LineKeys(claim!, nonce, _key), new LineQueue(_clock), _clock);
+            if (refusal == ConnectionRefusal.None)
+                return new Connection(socket, claim!, dialled: false, Handshake.ConnectionKeys(claim!, nonce, _key), new SendQueue(_clock), _clock);
             _refused(claim?.From ?? string.Empty, refusal, true);
             return null;
         }
@@ -168,10 +168,10 @@ internal sealed class PeerLines : IAsyncDisposable
         }
     }
 
-    private void Hear(Line line, ReadOnlyMemory<byte> content)
+    private void Hear(Connection connection, ReadOnlyMemory<byte> content)
     {
         if (!_isCut())
-            _heard(line, content);
+            _heard(connection, content);
     }
 
     private static void CancelQuietly(CancellationTokenSource? older)
@@ -182,7 +182,7 @@ internal sealed class PeerLines : IAsyncDisposable
         }
         catch (ObjectDisposedException)
         {
-            // That line has just ended by itself.
+            // That connection has just ended by itself.
         }
     }
 }

@@ -4,10 +4,10 @@ using System.Security.Cryptography;
 namespace AspireElection.Stores.Quorum.Transport;
 
 /// <summary>
-/// Signs what goes over one line in one direction, each frame with its number: a frame that was changed, left out,
+/// Signs what goes over one connection in one direction, each frame with its number: a frame that was changed, left out,
 /// repeated or brought from elsewhere does not fit.
 /// </summary>
-internal sealed class LineSeal(byte[] lineKey)
+internal sealed class FrameSeal(byte[] connectionKey)
 {
     private long _number;
 
@@ -19,7 +19,7 @@ internal sealed class LineSeal(byte[] lineKey)
         return frame;
     }
 
-    /// <summary>The content; null where the signature does not fit, after which the line is of no more use.</summary>
+    /// <summary>The content; null where the signature does not fit, after which the connection is of no more use.</summary>
     public ReadOnlyMemory<byte>? Open(ReadOnlyMemory<byte> frame)
     {
         if (frame.Length < ClusterKey.Size)
@@ -35,7 +35,7 @@ internal sealed class LineSeal(byte[] lineKey)
     {
         Span<byte> number = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(number, _number++);
-        using var signing = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, lineKey);
+        using var signing = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, connectionKey);
         signing.AppendData(number);
         signing.AppendData(content);
         return signing.GetHashAndReset();

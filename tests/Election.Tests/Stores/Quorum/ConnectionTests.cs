@@ -3,7 +3,7 @@ using AspireElection.Stores.Quorum.Transport;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>Only who has the cluster's key, the same list and the right address speaks with a peer.</summary>
-public sealed class LineTests
+public sealed class ConnectionTests
 {
     private static readonly ClusterKey Key = new("the key of one cluster");
     private static readonly PeerList A = List("a");
@@ -14,9 +14,9 @@ public sealed class LineTests
     {
         var (claim, message, nonce) = Dial(A, "b", new ClusterKey("the key of another one"));
         var (judged, refusal) = Handshake.Judge(message, nonce, Key, B);
-        Assert.Equal((null, LineRefusal.Key), (judged, refusal));
+        Assert.Equal((null, ConnectionRefusal.Key), (judged, refusal));
         // Who has another key cannot say that it accepts, either.
-        Assert.Equal(LineRefusal.Key, Handshake.ReadVerdict(Handshake.Verdict(LineRefusal.None, claim, nonce, Key), claim, nonce, new ClusterKey("the key of another one")));
+        Assert.Equal(ConnectionRefusal.Key, Handshake.ReadVerdict(Handshake.Verdict(ConnectionRefusal.None, claim, nonce, Key), claim, nonce, new ClusterKey("the key of another one")));
     }
 
     [Fact]
@@ -25,7 +25,7 @@ public sealed class LineTests
         foreach (var other in (PeerList[])[List("a", "a,b"), List("a", "a,b,c,d"), List("a", "a,b,c", "a")])
         {
             var (_, message, nonce) = Dial(other, "b", Key);
-            Assert.Equal(LineRefusal.List, Handshake.Judge(message, nonce, Key, B).Refusal);
+            Assert.Equal(ConnectionRefusal.List, Handshake.Judge(message, nonce, Key, B).Refusal);
         }
     }
 
@@ -36,21 +36,21 @@ public sealed class LineTests
     public void What_was_meant_for_another_peer_is_refused(string receiver)
     {
         var (_, message, nonce) = Dial(A, receiver, Key);
-        Assert.Equal(LineRefusal.Receiver, Handshake.Judge(message, nonce, Key, B).Refusal);
+        Assert.Equal(ConnectionRefusal.Receiver, Handshake.Judge(message, nonce, Key, B).Refusal);
     }
 
     [Fact]
     public void A_peer_does_not_speak_with_itself_or_with_somebody_who_is_no_peer()
     {
-        Assert.Equal(LineRefusal.Receiver, Judge(B, "b", B));
-        Assert.Equal(LineRefusal.List, Judge(List("x", "x,a,b,c"), "b", B));
+        Assert.Equal(ConnectionRefusal.Receiver, Judge(B, "b", B));
+        Assert.Equal(ConnectionRefusal.List, Judge(List("x", "x,a,b,c"), "b", B));
     }
 
     [Fact]
     public void A_claim_that_is_played_back_to_another_nonce_is_refused()
     {
         var (_, message, _) = Dial(A, "b", Key);
-        Assert.Equal(LineRefusal.Key, Handshake.Judge(message, Handshake.NewNonce(), Key, B).Refusal);
+        Assert.Equal(ConnectionRefusal.Key, Handshake.Judge(message, Handshake.NewNonce(), Key, B).Refusal);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class LineTests
         {
             var changed = (byte[])message.Clone();
             changed[i] ^= 1;
-            Assert.Equal(LineRefusal.Key, Handshake.Judge(changed, nonce, Key, B).Refusal);
+            Assert.Equal(ConnectionRefusal.Key, Handshake.Judge(changed, nonce, Key, B).Refusal);
         }
     }
 
@@ -69,8 +69,8 @@ public sealed class LineTests
     public void A_frame_that_is_changed_repeated_left_out_or_of_the_other_direction_does_not_fit()
     {
         var (claim, _, nonce) = Dial(A, "b", Key);
-        var (forth, back) = Handshake.LineKeys(claim, nonce, Key);
-        var sending = new LineSeal(forth);
+        var (forth, back) = Handshake.ConnectionKeys(claim, nonce, Key);
+        var sending = new FrameSeal(forth);
         byte[][] frames = [sending.Close([1]), sending.Close([2]), sending.Close([3])];
 
         Assert.Equal([1, 2], Opened(forth, frames[0], frames[1]));
@@ -88,14 +88,14 @@ public sealed class LineTests
         await using var peers = await PeersInProcess.StartAsync(3);
         await using var stranger = peers.Strange(key: "not the key of this cluster");
         await using var other = peers.Strange(initial: ["p1"]);
-        await Wait.UntilAsync(() => peers.Stores.Skip(1).All(s => s.RefusedLines >= 2), "both are refused");
+        await Wait.UntilAsync(() => peers.Stores.Skip(1).All(s => s.RefusedConnections >= 2), "both are refused");
 
         var candidacy = new Candidacy("e", new CandidateId("p1", "x"), TimeSpan.FromSeconds(10));
         await Assert.ThrowsAsync<TimeoutException>(() => stranger.AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(1)));
         await peers.Stores[0].AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
     }
 
-    private static LineRefusal Judge(PeerList from, string to, PeerList by)
+    private static ConnectionRefusal Judge(PeerList from, string to, PeerList by)
     {
         var (_, message, nonce) = Dial(from, to, Key);
         return Handshake.Judge(message, nonce, Key, by).Refusal;
@@ -110,7 +110,7 @@ public sealed class LineTests
 
     private static List<int> Opened(byte[] key, params byte[][] frames)
     {
-        var receiving = new LineSeal(key);
+        var receiving = new FrameSeal(key);
         return [.. frames.Select(f => receiving.Open(f)).TakeWhile(f => f is not null).Select(f => (int)f!.Value.Span[0])];
     }
 

@@ -4,7 +4,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// The connection of one life of one host to a server. Requests arrive in order unless a fault lets them overtake; a
 /// request that was given up may still arrive, and so may its reply.
 /// </summary>
-internal sealed class Line
+internal sealed class Connection
 {
     private readonly History _history;
     private readonly Host _host;
@@ -16,7 +16,7 @@ internal sealed class Line
     private readonly Order _news = new();
     private int _connects;
 
-    public Line(History history, Host host, Server server, Weather weather)
+    public Connection(History history, Host host, Server server, Weather weather)
     {
         _history = history;
         _host = host;
@@ -160,7 +160,7 @@ internal sealed class Line
         var at = _history.Time.Now + passage.Delay;
         if (passage.Blocked is { } partition)
         {
-            // What TCP sends again when the line is whole.
+            // What TCP sends again when the connection is whole.
             if (partition.Keeps || _weather.Resends)
                 partition.AtEnd += () => _history.Time.After(passage.Delay, message.Happen);
             return;
@@ -182,29 +182,29 @@ internal sealed class Line
         void Fail(string why);
     }
 
-    private sealed class Call<T>(Line line, string what, Action<IAnswer<T>> atServer) : Occurrence, ICall, IAnswer<T>
+    private sealed class Call<T>(Connection connection, string what, Action<IAnswer<T>> atServer) : Occurrence, ICall, IAnswer<T>
     {
         private readonly TaskCompletionSource<T> _answer = new();
-        private readonly int _epoch = line.Epoch;
+        private readonly int _epoch = connection.Epoch;
 
         public Task<T> Answer => _answer.Task;
 
         public void Send()
         {
-            var passage = line._weather.Pass(Way.Request);
-            line._unanswered.Add(this);
+            var passage = connection._weather.Pass(Way.Request);
+            connection._unanswered.Add(this);
             if (passage.Fails)
-                line.Deliver(line._history.Time.Now + passage.Delay, () => Fail($"{what} was refused"));
+                connection.Deliver(connection._history.Time.Now + passage.Delay, () => Fail($"{what} was refused"));
             else if (!passage.Lost)
-                line.Carry(passage, line._requests, this);
+                connection.Carry(passage, connection._requests, this);
         }
 
         /// <summary>It has arrived at the server.</summary>
-        public override void Happen() => line._server.Serve(() =>
+        public override void Happen() => connection._server.Serve(() =>
         {
-            if (!line.IsCurrent(_epoch))
+            if (!connection.IsCurrent(_epoch))
                 return;
-            line._history.Served(line._host.Node, what);
+            connection._history.Served(connection._host.Node, what);
             try
             {
                 atServer(this);
@@ -215,36 +215,36 @@ internal sealed class Line
             }
         });
 
-        public void Give(T answer) => Reply(new Delivery(line, _epoch, () => Settle(s => s.TrySetResult(answer))));
+        public void Give(T answer) => Reply(new Delivery(connection, _epoch, () => Settle(s => s.TrySetResult(answer))));
 
-        public void Refuse(Exception exception) => Reply(new Delivery(line, _epoch, () => Settle(s => s.TrySetException(exception))));
+        public void Refuse(Exception exception) => Reply(new Delivery(connection, _epoch, () => Settle(s => s.TrySetException(exception))));
 
         public void Fail(string why) => Settle(s => s.TrySetException(new StoreUnavailableException(why)));
 
         private void Reply(Delivery reply)
         {
-            var passage = line._weather.Pass(Way.Reply);
+            var passage = connection._weather.Pass(Way.Reply);
             if (passage.Fails)
-                line.Deliver(line._history.Time.Now + passage.Delay, () => Fail($"the reply to {what} was lost"));
+                connection.Deliver(connection._history.Time.Now + passage.Delay, () => Fail($"the reply to {what} was lost"));
             else if (!passage.Lost)
-                line.Carry(passage, line._replies, reply);
+                connection.Carry(passage, connection._replies, reply);
         }
 
         private void Settle(Action<TaskCompletionSource<T>> settle)
         {
-            line._unanswered.Remove(this);
+            connection._unanswered.Remove(this);
             settle(_answer);
         }
     }
 
     /// <summary>Something that reaches the client when its process runs.</summary>
-    private sealed class Delivery(Line line, int epoch, Action deed) : Occurrence
+    private sealed class Delivery(Connection connection, int epoch, Action deed) : Occurrence
     {
         public override void Happen()
         {
-            if ((epoch >= 0 && !line.IsCurrent(epoch)) || line.Host.Defer(this))
+            if ((epoch >= 0 && !connection.IsCurrent(epoch)) || connection.Host.Defer(this))
                 return;
-            line.Host.Run(deed);
+            connection.Host.Run(deed);
         }
     }
 }

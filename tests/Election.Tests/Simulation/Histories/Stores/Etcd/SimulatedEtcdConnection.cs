@@ -5,30 +5,30 @@ using Mvccpb;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>What the store sees of gRPC, over a simulated line.</summary>
-internal sealed class SimulatedEtcdLine : EtcdLine
+/// <summary>What the store sees of gRPC, over a simulated connection.</summary>
+internal sealed class SimulatedEtcdConnection : EtcdConnection
 {
     private readonly SimulatedEtcd _server;
-    private readonly Line _line;
+    private readonly Connection _connection;
     private readonly Calls _calls;
 
-    public SimulatedEtcdLine(SimulatedEtcd server, Line line)
-        : this(server, line, new Calls(server, line))
+    public SimulatedEtcdConnection(SimulatedEtcd server, Connection connection)
+        : this(server, connection, new Calls(server, connection))
     {
     }
 
-    private SimulatedEtcdLine(SimulatedEtcd server, Line line, Calls calls)
+    private SimulatedEtcdConnection(SimulatedEtcd server, Connection connection, Calls calls)
         : base(0, calls)
     {
-        (_server, _line, _calls) = (server, line, calls);
-        line.Broke += calls.EndWatches;
+        (_server, _connection, _calls) = (server, connection, calls);
+        connection.Broke += calls.EndWatches;
     }
 
     public override async Task<DateTimeOffset?> TimeAsync(TimeSpan bound, TimeProvider clock)
     {
         try
         {
-            return await _line.AskAsync("time", () => DateTimeOffset.FromUnixTimeSeconds(_server.UtcNow.ToUnixTimeSeconds())).WaitAsync(bound, clock);
+            return await _connection.AskAsync("time", () => DateTimeOffset.FromUnixTimeSeconds(_server.UtcNow.ToUnixTimeSeconds())).WaitAsync(bound, clock);
         }
         catch (Exception exception) when (exception is StoreUnavailableException or TimeoutException)
         {
@@ -39,15 +39,15 @@ internal sealed class SimulatedEtcdLine : EtcdLine
 
     public override void Dispose()
     {
-        _line.Broke -= _calls.EndWatches;
+        _connection.Broke -= _calls.EndWatches;
         _calls.EndWatches();
     }
 
-    /// <summary>The line is gone, which is no refusal.</summary>
+    /// <summary>The connection is gone, which is no refusal.</summary>
     private static RpcException Broken(Exception? exception = null) =>
-        new(new Status(StatusCode.Unavailable, "the line broke", exception ?? new IOException()));
+        new(new Status(StatusCode.Unavailable, "the connection broke", exception ?? new IOException()));
 
-    private sealed class Calls(SimulatedEtcd server, Line line) : CallInvoker
+    private sealed class Calls(SimulatedEtcd server, Connection connection) : CallInvoker
     {
         private readonly List<EtcdWatch> _watches = [];
 
@@ -80,7 +80,7 @@ internal sealed class SimulatedEtcdLine : EtcdLine
         {
             try
             {
-                return (T)await line.AskAsync<object>(SimulatedEtcd.NameOf(request), answer =>
+                return (T)await connection.AskAsync<object>(SimulatedEtcd.NameOf(request), answer =>
                 {
                     try
                     {
@@ -94,7 +94,7 @@ internal sealed class SimulatedEtcdLine : EtcdLine
             }
             catch (StoreUnavailableException lost)
             {
-                // Where there is no line gRPC still tries to open one.
+                // Where there is no connection gRPC still tries to open one.
                 await Task.Yield();
                 throw Broken(lost);
             }
@@ -102,7 +102,7 @@ internal sealed class SimulatedEtcdLine : EtcdLine
 
         private (object Stream, Action End) Watching()
         {
-            var watch = new EtcdWatch(line, w => AskAsync<WatchResponse>(w, CancellationToken.None));
+            var watch = new EtcdWatch(connection, w => AskAsync<WatchResponse>(w, CancellationToken.None));
             _watches.Add(watch);
             return (watch, End);
 
@@ -141,14 +141,14 @@ internal sealed class SimulatedEtcdLine : EtcdLine
     }
 }
 
-/// <summary>A watch of some keys, on both sides of the line.</summary>
-internal sealed class EtcdWatch(Line line, Func<EtcdWatch, Task<WatchResponse>> begin) : IClientStreamWriter<WatchRequest>, IAsyncStreamReader<WatchResponse>
+/// <summary>A watch of some keys, on both sides of the connection.</summary>
+internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<WatchResponse>> begin) : IClientStreamWriter<WatchRequest>, IAsyncStreamReader<WatchResponse>
 {
     private readonly Queue<WatchResponse> _told = new();
     private TaskCompletionSource _news = new();
     private Exception? _end;
 
-    public Line Line => line;
+    public Connection Connection => connection;
 
     public WatchCreateRequest Request { get; private set; } = null!;
 

@@ -3,10 +3,10 @@ using AspireElection.Stores.Quorum;
 namespace AspireElection.Workers.Stores;
 
 /// <summary>
-/// Ends the lines between peers once this node has resigned, and before the web server stops: it would wait for them as
+/// Ends the connections between peers once this node has resigned, and before the web server stops: it would wait for them as
 /// for requests that are being answered.
 /// </summary>
-internal sealed class QuorumLines(QuorumStore peer) : IHostedLifecycleService
+internal sealed class QuorumConnections(QuorumStore peer) : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

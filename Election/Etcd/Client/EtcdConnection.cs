@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Etcd;
 /// <summary>The one connection to a member: all requests and watches go over it, and end with it.</summary>
 /// <param name="member">Which of the endpoints.</param>
 /// <param name="calls">Makes them.</param>
-internal abstract class EtcdLine(int member, CallInvoker calls) : IDisposable
+internal abstract class EtcdConnection(int member, CallInvoker calls) : IDisposable
 {
     public int Member => member;
 
