@@ -18,14 +18,7 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
         _pending[number] = (peer, answer);
         try
         {
-            send(peer, Bytes.Write(w =>
-            {
-                w.Write((byte)MessageKind.Ask);
-                w.Write(election);
-                w.Write(number);
-                w.Write((byte)question);
-                w.WriteBlock(body);
-            }));
+            send(peer, new PeerMessage.Asked(election, number, question, body).ToBytes());
             return await answer.Task.WaitAsync(limit, clock, cancellationToken);
         }
         catch (TimeoutException)
@@ -80,18 +73,10 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
         }
     }
 
-    /// <summary>The same for what came over a connection, where it is an answer.</summary>
-    public void Hear(string peer, ReadOnlyMemory<byte> content) => _ = Bytes.TryRead(content, r =>
-    {
-        if ((MessageKind)r.ReadByte() == MessageKind.Answer)
-            Hear(peer, r.ReadInt64(), r.ReadBoolean() ? r.ReadBlock() : null);
-        return this;
-    });
-
     /// <summary>An answer came; it counts only from the peer that was asked.</summary>
-    public void Hear(string peer, long number, byte[]? answer)
+    public void Hear(string peer, PeerMessage.Answered answered)
     {
-        if (_pending.TryGetValue(number, out var pending) && pending.Peer == peer)
-            pending.Answer.TrySetResult(answer);
+        if (_pending.TryGetValue(answered.Number, out var pending) && pending.Peer == peer)
+            pending.Answer.TrySetResult(answered.Body);
     }
 }

@@ -127,5 +127,9 @@ public sealed class QuorumClient : IAsyncDisposable
         bool HasMajority() => _peers.Initial.Count(reached.Contains) > _peers.Initial.Count / 2;
     }
 
-    private void Hear(Connection connection, ReadOnlyMemory<byte> content) => _requests.Hear(connection.Peer, content);
+    private void Hear(Connection connection, ReadOnlyMemory<byte> content)
+    {
+        if (PeerMessage.Parse(content, connection.Peer, _peers.Self) is PeerMessage.Answered answered)
+            _requests.Hear(connection.Peer, answered);
+    }
 }

@@ -1,4 +1,3 @@
-using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.Replicated;
 using AspireElection.Stores.Quorum.Transport;
 using AspireElection.Stores.Quorum.Wire;
@@ -18,33 +17,19 @@ public sealed partial class QuorumStore
 
     private void Hear(Connection connection, ReadOnlyMemory<byte> content)
     {
-        var heard = Bytes.TryRead(content, r => (object?)((MessageKind)r.ReadByte() switch
+        switch (PeerMessage.Parse(content, connection.Peer, _peers.Self))
         {
-            MessageKind.Protocol when connection.Peer != Claim.Client => new Said(r.ReadString(), r.ReadMessage(connection.Peer, _peers.Self)),
-            MessageKind.Ask => new Asked(r.ReadString(), r.ReadInt64(), (Question)r.ReadByte(), r.ReadBlock()),
-            MessageKind.Answer => new Answered(r.ReadInt64(), r.ReadBoolean() ? r.ReadBlock() : null),
-            _ => null,
-        }));
-        switch (heard)
-        {
-            case Said { Message: { } message } said when TryOf(said.Election) is { } group:
-                group.Hear(message);
+            case PeerMessage.Said said when connection.Peer != Claim.Client:
+                TryOf(said.Election)?.Hear(said.Message);
                 break;
-            case Asked asked:
+            case PeerMessage.Asked asked:
                 _ = AnswerAsync(connection, asked);
                 break;
-            case Answered answered:
-                _requests.Hear(connection.Peer, answered.Number, answered.Body);
+            case PeerMessage.Answered answered:
+                _requests.Hear(connection.Peer, answered);
                 break;
         }
     }
-
-    private static byte[] ProtocolMessage(string election, RaftMessage message) => Bytes.Write(w =>
-    {
-        w.Write((byte)MessageKind.Protocol);
-        w.Write(election);
-        w.Write(message);
-    });
 
     /// <summary>Null for what cannot be an election, or one too many.</summary>
     private Group? TryOf(string election)
@@ -60,7 +45,7 @@ public sealed partial class QuorumStore
         }
     }
 
-    private async Task AnswerAsync(Connection connection, Asked asked)
+    private async Task AnswerAsync(Connection connection, PeerMessage.Asked asked)
     {
         if (Interlocked.Increment(ref _answering) > MostQuestions)
         {
@@ -83,17 +68,10 @@ public sealed partial class QuorumStore
             Interlocked.Decrement(ref _answering);
         }
 
-        connection.Send(Bytes.Write(w =>
-        {
-            w.Write((byte)MessageKind.Answer);
-            w.Write(asked.Number);
-            w.Write(answer is not null);
-            if (answer is not null)
-                w.WriteBlock(answer);
-        }));
+        connection.Send(new PeerMessage.Answered(asked.Number, answer).ToBytes());
     }
 
-    private async Task<byte[]?> AnswerAsync(Asked asked, bool byClient, CancellationToken cancellationToken)
+    private async Task<byte[]?> AnswerAsync(PeerMessage.Asked asked, bool byClient, CancellationToken cancellationToken)
     {
         // Who only looks must not use up the elections that this peer can take part in.
         if (byClient && !Knows(asked.Election))
@@ -124,7 +102,7 @@ public sealed partial class QuorumStore
     private bool Knows(string election) => _groups.ContainsKey(election) ||
         (ElectionOptionsValidator.IsName(election) && Directory.Exists(Path.GetDirectoryName(_folder.LogOf(election))));
 
-    private byte[]? AnswerWithNothing(Asked asked) => asked.Question switch
+    private byte[]? AnswerWithNothing(PeerMessage.Asked asked) => asked.Question switch
     {
         Question.Members => new MemberTable(asked.Election, _clock).ToBytes(),
         Question.Seat => new SeatView(0, null, TimeSpan.Zero, false).ToBytes(),
@@ -132,10 +110,4 @@ public sealed partial class QuorumStore
             new PeerKnowledge(0, 0, _peers.Initial, query.Of(new ElectionState())).ToBytes(),
         _ => null,
     };
-
-    private sealed record Said(string Election, RaftMessage? Message);
-
-    private sealed record Asked(string Election, long Number, Question Question, byte[] Body);
-
-    private sealed record Answered(long Number, byte[]? Body);
 }

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.Storage;
 using AspireElection.Stores.Quorum.Transport;
+using AspireElection.Stores.Quorum.Wire;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -157,7 +158,7 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
     /// <summary>How many stand in line at this peer.</summary>
     internal Task<int> WaitingAsync(string election) => Of(election).WaitingAsync(CancellationToken.None);
 
-    void IGroupHost.Send(string election, RaftMessage message) => _connections.Send(message.To, ProtocolMessage(election, message));
+    void IGroupHost.Send(string election, RaftMessage message) => _connections.Send(message.To, new PeerMessage.Said(election, message).ToBytes());
 
     void IGroupHost.CutOff(string election, string path, long bytes) => _reporter.CutOff(election, path, bytes);
 

@@ -39,15 +39,13 @@ internal sealed record LedgerAnswer(LedgerOutcome Outcome, string? Leader, byte[
     public static LedgerAnswer Refused(Refusal why) => why == Refusal.NotLeader ? Elsewhere(null) : new(LedgerOutcome.Refused, null, null, why);
 
     public static LedgerAnswer? Parse(ReadOnlyMemory<byte> bytes) => Bytes.TryRead(bytes, r => new LedgerAnswer(
-        (LedgerOutcome)r.ReadByte(), r.ReadOptional(), r.ReadBoolean() ? r.ReadBlock() : null, (Refusal)r.ReadByte()));
+        (LedgerOutcome)r.ReadByte(), r.ReadOptional(), r.ReadOptionalBlock(), (Refusal)r.ReadByte()));
 
     public byte[] ToBytes() => Bytes.Write(w =>
     {
         w.Write((byte)Outcome);
         w.WriteOptional(Leader);
-        w.Write(Result is not null);
-        if (Result is not null)
-            w.WriteBlock(Result);
+        w.WriteOptionalBlock(Result);
         w.Write((byte)Why);
     });
 }

@@ -20,15 +20,13 @@ internal sealed record PeerKnowledge(long LastTerm, long LastIndex, IReadOnlyLis
     }
 
     public static PeerKnowledge? Parse(ReadOnlyMemory<byte> bytes) => Bytes.TryRead(bytes, r => new PeerKnowledge(
-        r.ReadInt64(), r.ReadInt64(), r.ReadList(r.ReadString), r.ReadBoolean() ? r.ReadBlock() : null));
+        r.ReadInt64(), r.ReadInt64(), r.ReadList(r.ReadString), r.ReadOptionalBlock()));
 
     public byte[] ToBytes() => Bytes.Write(w =>
     {
         w.Write(LastTerm);
         w.Write(LastIndex);
         w.WriteList(Eligible, w.Write);
-        w.Write(Result is not null);
-        if (Result is not null)
-            w.WriteBlock(Result);
+        w.WriteOptionalBlock(Result);
     });
 }

@@ -50,6 +50,15 @@ internal static class Bytes
         return reader.ReadBytes(length);
     }
 
+    public static void WriteOptionalBlock(this BinaryWriter writer, byte[]? block)
+    {
+        writer.Write(block is not null);
+        if (block is not null)
+            writer.WriteBlock(block);
+    }
+
+    public static byte[]? ReadOptionalBlock(this BinaryReader reader) => reader.ReadBoolean() ? reader.ReadBlock() : null;
+
     public static void WriteList<T>(this BinaryWriter writer, IReadOnlyCollection<T> items, Action<T> write)
     {
         writer.Write(items.Count);
