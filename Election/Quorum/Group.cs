@@ -19,9 +19,6 @@ internal sealed partial class Group : IAsyncDisposable
     /// <summary>Calls and messages that wait for the loop.</summary>
     private const int MostWork = 4096;
 
-    /// <summary>Who is slow is given the newest.</summary>
-    private const int ObserverCapacity = 4;
-
     /// <summary>So many entries, or characters of them, and a snapshot takes their place.</summary>
     private const int EntriesPerSnapshot = 1000;
     private const int SizePerSnapshot = 1024 * 1024;
@@ -34,7 +31,8 @@ internal sealed partial class Group : IAsyncDisposable
     private readonly string _path;
     private readonly TimeProvider _clock;
     private readonly Random _random;
-    private readonly IGroupHost _host;
+    private readonly Action<RaftMessage> _send;
+    private readonly QuorumReporter _reporter;
     private readonly long _origin;
     private readonly Channel<Work> _work = Channel.CreateBounded<Work>(new BoundedChannelOptions(MostWork) { SingleReader = true });
     private readonly Wake _wake;
@@ -54,19 +52,21 @@ internal sealed partial class Group : IAsyncDisposable
     private long _snapshotAt;
     private long _sizeSinceSnapshot;
 
+    /// <remarks><paramref name="send"/> must neither block nor throw.</remarks>
     public Group(
-        string election, PeerList peers, string path, TimeProvider clock, Random random, IGroupHost host, Action dropped)
+        string election, PeerList peers, string path, TimeProvider clock, Random random, Action<RaftMessage> send, QuorumReporter reporter)
     {
         _election = election;
         _peers = peers;
         _path = path;
         _clock = clock;
         _random = random;
-        _host = host;
+        _send = send;
+        _reporter = reporter;
         _eligible = peers.Initial;
         _origin = clock.GetTimestamp();
         _wake = new Wake(clock, Slice);
-        _observers = new FanOut<Sighting>(ObserverCapacity, dropped);
+        _observers = new FanOut<Sighting>(Observations.Kept, election, reporter.SightingDropped);
         _candidacies = new Candidacies(clock);
         _running = Apart.Start(RunAsync);
     }
@@ -109,7 +109,7 @@ internal sealed partial class Group : IAsyncDisposable
                         ? $"quorum: the log '{_path}' cannot be written: {failure.Message.ReplaceLineEndings(" ")}"
                         : $"quorum: {failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}",
                     failure));
-                _host.Failed(_election, _trouble!.Message);
+                _reporter.Failed(_election, _trouble!.Message);
                 await _wake.WaitUntilAsync(_clock.After(PauseAfterFailure));
             }
         }
@@ -121,7 +121,7 @@ internal sealed partial class Group : IAsyncDisposable
     {
         _log = GroupLog.Open(_path, _peers.Self, _election, afterFailure: _trouble is not null);
         if (_log.CutOff > 0)
-            _host.CutOff(_election, _path, _log.CutOff);
+            _reporter.CutOff(_election, _path, _log.CutOff);
         var restored = _log.Restored;
         _raft = new RaftState(
             new RaftSettings { Self = _peers.Self, Peers = _peers.All, InitialEligible = _peers.Initial }, restored, _random, Now);
@@ -181,7 +181,7 @@ internal sealed partial class Group : IAsyncDisposable
         if (ready.MustStore)
             _log.Store(ready);
         foreach (var message in ready.Messages)
-            _host.Send(_election, message);
+            _send(message);
         if (ready.Restores)
         {
             _state = ElectionState.Load(ready.Snapshot!.Data);
@@ -229,10 +229,10 @@ internal sealed partial class Group : IAsyncDisposable
                 Vacated(vacated.Term);
                 break;
             case MajorityMissing missing:
-                _host.Majority(_election, missing.Reachable, missing.Eligible);
+                _reporter.Majority(_election, missing.Reachable, missing.Eligible);
                 break;
             case MajorityBack:
-                _host.Majority(_election, _eligible.Count, _eligible.Count);
+                _reporter.Majority(_election, _eligible.Count, _eligible.Count);
                 break;
         }
     }

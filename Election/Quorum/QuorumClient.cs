@@ -1,9 +1,9 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using AspireElection.Stores.Quorum.Replicated;
 using AspireElection.Stores.Quorum.Transport;
 using AspireElection.Stores.Quorum.Wire;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Stores.Quorum;
 
@@ -34,14 +34,7 @@ public sealed class QuorumClient : IAsyncDisposable
         _clock = clock;
         _requests = new PeerRequests(clock, (peer, content) => _connections!.Send(peer, content));
         _connections = new PeerConnections(
-            _peers,
-            new ClusterKey(clusterKey),
-            clock,
-            new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
-            static () => false,
-            Hear,
-            static (_, _, _) => { },
-            client: true);
+            _peers, new ClusterKey(clusterKey), clock, new QuorumReporter(NullLogger.Instance, clock), static () => false, Hear);
     }
 
     /// <summary>The seat as a majority knows it, and each change of it; looked at four times a second.</summary>

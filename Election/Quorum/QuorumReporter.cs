@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>What a peer tells people: changes once, what repeats itself once a minute.</summary>
-internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<string, int, int>? majority)
+internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<string, int, int>? majority = null, Action<string>? dropped = null)
 {
     private const int MostRemembered = 256;
 
@@ -18,6 +18,10 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
     /// <summary>How many connections were refused so far.</summary>
     public long Refusals => Interlocked.Read(ref _refused);
 
+    /// <summary>A slow observer lost a sighting.</summary>
+    public void SightingDropped(string election) => dropped?.Invoke(election);
+
+    /// <summary>How many eligible peers were reached lately, this one included.</summary>
     public void Majority(string election, int reachable, int eligible)
     {
         if (reachable > eligible / 2)
@@ -52,21 +56,20 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
 
     public void Temporary(string folder) => QuorumLog.Temporary(logger, folder);
 
-    /// <param name="peer">Whose address it was, or who said to be it; empty for a stranger.</param>
+    /// <summary>This peer refused a connection.</summary>
+    /// <param name="peer">Who it said to be; null for a stranger.</param>
     /// <param name="why">What was wrong.</param>
-    /// <param name="incoming">Whether this peer refused, rather than was refused.</param>
-    public void Refused(string peer, ConnectionRefusal why, bool incoming)
+    public void Refused(string? peer, ConnectionRefusal why)
     {
-        if (incoming)
-        {
-            var count = Interlocked.Increment(ref _refused);
-            if (IsTime($"refused {peer} {why}"))
-                QuorumLog.Refused(logger, peer.Length > 0 ? $"peer {peer}" : "a stranger", Text(why), count);
-        }
-        else if (IsTime($"refused by {peer} {why}"))
-        {
+        var count = Interlocked.Increment(ref _refused);
+        if (IsTime($"refused {peer} {why}"))
+            QuorumLog.Refused(logger, peer is { Length: > 0 } ? $"peer {peer}" : "a stranger", Text(why), count);
+    }
+
+    public void RefusedBy(string peer, ConnectionRefusal why)
+    {
+        if (IsTime($"refused by {peer} {why}"))
             QuorumLog.RefusedBy(logger, peer, Text(why));
-        }
     }
 
     private static string Text(ConnectionRefusal why) => why switch

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.Storage;
 using AspireElection.Stores.Quorum.Transport;
@@ -23,18 +22,16 @@ namespace AspireElection.Stores.Quorum;
 /// sent for renewals only, so that a leader that forgets to renew is followed by another.
 /// </para>
 /// </remarks>
-public sealed partial class QuorumStore : IElectionStore, IGroupHost
+public sealed partial class QuorumStore : IElectionStore
 {
     private const int MostElections = 1000;
 
-    private readonly QuorumOptions _options;
     private readonly PeerList _peers;
     private readonly PeerFolder _folder;
     private readonly TimeProvider _clock;
     private readonly QuorumReporter _reporter;
     private readonly PeerConnections _connections;
     private readonly PeerRequests _requests;
-    private readonly Action<string>? _dropped;
     private readonly ConcurrentDictionary<string, Lazy<Group>> _groups = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, MemberTable> _members = new(StringComparer.Ordinal);
     private int _disposed;
@@ -56,17 +53,14 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
         ArgumentNullException.ThrowIfNull(options);
         if (options.Problems() is { Count: > 0 } problems)
             throw new ArgumentException(string.Join("; ", problems), nameof(options));
-        _options = options;
         _clock = clock;
-        _dropped = dropped;
         _peers = new PeerList(options.NodeId, options.Peers, options.InitialLeaders);
         _folder = new PeerFolder(options.DataDirectory, options.NodeId);
-        _reporter = new QuorumReporter(logger ?? NullLogger.Instance, clock, majority);
+        _reporter = new QuorumReporter(logger ?? NullLogger.Instance, clock, majority, dropped);
         if (_folder.IsTemporary)
             _reporter.Temporary(_folder.Root);
         _requests = new PeerRequests(clock, (peer, content) => _connections!.Send(peer, content));
-        _connections = new PeerConnections(
-            _peers, new ClusterKey(options.ClusterKey), clock, NewRandom(), () => IsCut(), Hear, _reporter.Refused, _reporter.ConnectionFailed);
+        _connections = new PeerConnections(_peers, new ClusterKey(options.ClusterKey), clock, _reporter, () => IsCut(), Hear);
     }
 
     /// <inheritdoc/>
@@ -77,7 +71,7 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
         "one leader at a time while no data folder is lost or set back, whatever happens to a minority; stale writes are refused in any case";
 
     /// <summary>This peer's id.</summary>
-    public string NodeId => _options.NodeId;
+    public string NodeId => _peers.Self;
 
     /// <summary>While it says so, nothing comes from other peers and nothing goes to them, as if the connections were down: for drills.</summary>
     public Func<bool> IsCut { get; set; } = static () => false;
@@ -158,14 +152,6 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
     /// <summary>How many stand in line at this peer.</summary>
     internal Task<int> WaitingAsync(string election) => Of(election).WaitingAsync(CancellationToken.None);
 
-    void IGroupHost.Send(string election, RaftMessage message) => _connections.Send(message.To, new PeerMessage.Said(election, message).ToBytes());
-
-    void IGroupHost.CutOff(string election, string path, long bytes) => _reporter.CutOff(election, path, bytes);
-
-    void IGroupHost.Failed(string election, string trouble) => _reporter.Failed(election, trouble);
-
-    void IGroupHost.Majority(string election, int reachable, int eligible) => _reporter.Majority(election, reachable, eligible);
-
     private Group Of(string election)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
@@ -176,11 +162,10 @@ public sealed partial class QuorumStore : IElectionStore, IGroupHost
         if (_groups.Count >= MostElections)
             throw new StoreUnavailableException($"quorum: this peer takes part in {MostElections} elections already; spread them over more clusters");
         return _groups.GetOrAdd(election, name => new Lazy<Group>(() => new Group(
-            name, _peers, _folder.LogOf(name), _clock, NewRandom(), this, () => _dropped?.Invoke(name)))).Value;
+            name, _peers, _folder.LogOf(name), _clock, PeerRandom.New(), message => Send(name, message), _reporter))).Value;
     }
 
-    private MemberTable MembersOf(string election) => _members.GetOrAdd(election, name => new MemberTable(name, _clock));
+    private void Send(string election, RaftMessage message) => _connections.Send(message.To, new PeerMessage.Said(election, message).ToBytes());
 
-    /// <summary>Peers must not draw the same numbers, whenever they are started.</summary>
-    private static Random NewRandom() => new(RandomNumberGenerator.GetInt32(int.MaxValue));
+    private MemberTable MembersOf(string election) => _members.GetOrAdd(election, name => new MemberTable(name, _clock));
 }

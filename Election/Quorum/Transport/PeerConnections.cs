@@ -20,7 +20,7 @@ internal sealed class PeerConnections : IAsyncDisposable
     private readonly TimeProvider _clock;
     private readonly Func<bool> _isCut;
     private readonly Action<Connection, ReadOnlyMemory<byte>> _heard;
-    private readonly Action<string, ConnectionRefusal, bool> _refused;
+    private readonly QuorumReporter _reporter;
     private readonly Dictionary<string, PeerDial> _dials;
     private readonly ConcurrentDictionary<string, CancellationTokenSource> _accepted = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _closing = new();
@@ -39,36 +39,19 @@ internal sealed class PeerConnections : IAsyncDisposable
     /// <param name="peers">Who there is.</param>
     /// <param name="key">What they have in common.</param>
     /// <param name="clock">Bounds every wait.</param>
-    /// <param name="random">Spreads attempts.</param>
+    /// <param name="reporter">Told of refusals, and of a connection that ended as none should.</param>
     /// <param name="isCut">Whether nothing may come or go now.</param>
     /// <param name="heard">Told what a peer said, and over which connection it can be answered; must not block.</param>
-    /// <param name="refused">Told of a peer's address that refused this one, or (true) of somebody whom this one refused.</param>
-    /// <param name="failed">Told of the peer to which a connection ended as none should.</param>
-    /// <param name="client">Only asks, and is no peer itself.</param>
     public PeerConnections(
-        PeerList peers,
-        ClusterKey key,
-        TimeProvider clock,
-        Random random,
-        Func<bool> isCut,
-        Action<Connection, ReadOnlyMemory<byte>> heard,
-        Action<string, ConnectionRefusal, bool> refused,
-        Action<string, Exception>? failed = null,
-        bool client = false)
+        PeerList peers, ClusterKey key, TimeProvider clock, QuorumReporter reporter, Func<bool> isCut, Action<Connection, ReadOnlyMemory<byte>> heard)
     {
         _peers = peers;
         _key = key;
         _clock = clock;
         _isCut = isCut;
         _heard = heard;
-        _refused = refused;
-        _dials = peers.Others.ToDictionary(
-            p => p.Key,
-            p => new PeerDial(
-                client ? Claim.Client : peers.Self, p.Key, p.Value, peers, key, _http, clock,
-                // Each its own: they draw at the same time.
-                new Random(random.Next()), Hear, (peer, why) => refused(peer, why, false), failed ?? (static (_, _) => { })),
-            StringComparer.Ordinal);
+        _reporter = reporter;
+        _dials = peers.Others.Keys.ToDictionary(peer => peer, peer => new PeerDial(peer, peers, key, _http, clock, reporter, Hear), StringComparer.Ordinal);
     }
 
     /// <summary>Sends to a peer, as far as there is a connection or will be within a second.</summary>
@@ -159,7 +142,7 @@ internal sealed class PeerConnections : IAsyncDisposable
             await socket.SendAsync(Handshake.Verdict(refusal, claim, nonce, _key), either.Token);
             if (refusal == ConnectionRefusal.None)
                 return new Connection(socket, claim!, dialled: false, Handshake.ConnectionKeys(claim!, nonce, _key), new SendQueue(_clock), _clock);
-            _refused(claim?.From ?? string.Empty, refusal, true);
+            _reporter.Refused(claim?.From, refusal);
             return null;
         }
         finally

@@ -15,8 +15,6 @@ internal sealed class PeerDial : IAsyncDisposable
     /// <summary>A way on which packets are lost without a word is given up after two of them.</summary>
     private static readonly TimeSpan Probe = TimeSpan.FromSeconds(2);
 
-
-    private readonly string _from;
     private readonly string _peer;
     private readonly Uri _address;
     private readonly PeerList _peers;
@@ -24,8 +22,7 @@ internal sealed class PeerDial : IAsyncDisposable
     private readonly HttpMessageInvoker _http;
     private readonly TimeProvider _clock;
     private readonly Action<Connection, ReadOnlyMemory<byte>> _heard;
-    private readonly Action<string, ConnectionRefusal> _refused;
-    private readonly Action<string, Exception> _failed;
+    private readonly QuorumReporter _reporter;
     private readonly SendQueue _queue;
     private readonly Backoff _backoff;
     private readonly Wake _wake;
@@ -34,30 +31,18 @@ internal sealed class PeerDial : IAsyncDisposable
     private volatile bool _isUp;
 
     public PeerDial(
-        string from,
-        string peer,
-        Uri address,
-        PeerList peers,
-        ClusterKey key,
-        HttpMessageInvoker http,
-        TimeProvider clock,
-        Random random,
-        Action<Connection, ReadOnlyMemory<byte>> heard,
-        Action<string, ConnectionRefusal> refused,
-        Action<string, Exception> failed)
+        string peer, PeerList peers, ClusterKey key, HttpMessageInvoker http, TimeProvider clock, QuorumReporter reporter, Action<Connection, ReadOnlyMemory<byte>> heard)
     {
-        _from = from;
         _peer = peer;
-        _address = new UriBuilder(address) { Scheme = Uri.UriSchemeWs, Path = PeerConnections.Path }.Uri;
+        _address = new UriBuilder(peers.Others[peer]) { Scheme = Uri.UriSchemeWs, Path = PeerConnections.Path }.Uri;
         _peers = peers;
         _key = key;
         _http = http;
         _clock = clock;
         _heard = heard;
-        _refused = refused;
-        _failed = failed;
+        _reporter = reporter;
         _queue = new SendQueue(clock);
-        _backoff = new Backoff(FirstPause, LongestPause, random);
+        _backoff = new Backoff(FirstPause, LongestPause, PeerRandom.New());
         _wake = new Wake(clock, Slice);
         _running = Apart.Start(RunAsync);
     }
@@ -98,14 +83,11 @@ internal sealed class PeerDial : IAsyncDisposable
                 using var socket = new ClientWebSocket();
                 socket.Options.KeepAliveInterval = Probe;
                 socket.Options.KeepAliveTimeout = Probe;
-                var connection = await DialAsync(socket);
-                _isUp = true;
-                await connection.RunAsync(_heard, _closing.Token);
-            }
-            catch (RefusedException refused)
-            {
-                // A wrong setting does not mend itself within a second.
-                _refused(_peer, refused.ConnectionRefusal);
+                if (await DialAsync(socket) is { } connection)
+                {
+                    _isUp = true;
+                    await connection.RunAsync(_heard, _closing.Token);
+                }
             }
             catch (Exception away) when (away is WebSocketException or HttpRequestException or IOException or OperationCanceledException or TimeoutException)
             {
@@ -114,7 +96,7 @@ internal sealed class PeerDial : IAsyncDisposable
             catch (Exception unexpected)
             {
                 // Whatever it was: a peer that is never dialled again is one vote less for good.
-                _failed(_peer, unexpected);
+                _reporter.ConnectionFailed(_peer, unexpected);
             }
             finally
             {
@@ -126,7 +108,8 @@ internal sealed class PeerDial : IAsyncDisposable
         }
     }
 
-    private async Task<Connection> DialAsync(ClientWebSocket socket)
+    /// <summary>Null when the peer refused it.</summary>
+    private async Task<Connection?> DialAsync(ClientWebSocket socket)
     {
         using var limit = new CancellationTokenSource(DialLimit, _clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _closing.Token);
@@ -134,19 +117,19 @@ internal sealed class PeerDial : IAsyncDisposable
         var greeted = await socket.ReceiveAsync(Handshake.Largest, either.Token) is { } greeting ? Handshake.ReadGreeting(greeting) : null;
         if (greeted is null)
             throw new IOException("No peer of this version.");
-        var claim = new Claim(_from, _peer, _peers.Fingerprint, Handshake.NewNonce());
+        var claim = new Claim(_peers.Self, _peer, _peers.Fingerprint, Handshake.NewNonce());
         await socket.SendAsync(Handshake.Write(claim, greeted, _key), either.Token);
         var refusal = await socket.ReceiveAsync(Handshake.Largest, either.Token) is { } verdict
             ? Handshake.ReadVerdict(verdict, claim, greeted, _key)
             : throw new IOException("The peer closed the connection.");
         if (refusal != ConnectionRefusal.None)
-            throw new RefusedException(refusal);
+        {
+            // A wrong setting does not mend itself within a second: the pauses go on growing.
+            _reporter.RefusedBy(_peer, refusal);
+            return null;
+        }
+
         _backoff.Reset();
         return new Connection(socket, claim, dialled: true, Handshake.ConnectionKeys(claim, greeted, _key), _queue, _clock);
-    }
-
-    private sealed class RefusedException(ConnectionRefusal refusal) : Exception
-    {
-        public ConnectionRefusal ConnectionRefusal => refusal;
     }
 }

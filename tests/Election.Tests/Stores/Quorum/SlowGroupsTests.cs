@@ -2,11 +2,12 @@ using System.Collections.Concurrent;
 using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.Replicated;
 using AspireElection.Timing;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>Groups whose messages take longer than the time after which a read asks for its confirmation again.</summary>
-public sealed class SlowGroupsTests : IGroupHost, IAsyncDisposable
+public sealed class SlowGroupsTests : IAsyncDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Way = TimeSpan.FromMilliseconds(120);
@@ -26,10 +27,11 @@ public sealed class SlowGroupsTests : IGroupHost, IAsyncDisposable
     public async Task A_read_is_answered_although_each_round_takes_longer_than_its_repetition()
     {
         var list = new[] { "a", "b", "c" }.ToDictionary(id => id, id => new Uri($"http://{id}:1"));
+        var reporter = new QuorumReporter(NullLogger.Instance, BootClock.Instance);
         foreach (var id in list.Keys)
         {
             _groups[id] = new Group(
-                "e", new PeerList(id, list, []), Path.Combine(_folder, id, "log"), BootClock.Instance, new Random(id[0]), this, static () => { });
+                "e", new PeerList(id, list, []), Path.Combine(_folder, id, "log"), BootClock.Instance, new Random(id[0]), message => _ = DeliverAsync(message), reporter);
         }
 
         var candidacy = new Candidacy("e", new CandidateId("a", "1"), TimeSpan.FromSeconds(60));
@@ -37,20 +39,6 @@ public sealed class SlowGroupsTests : IGroupHost, IAsyncDisposable
         _way = Way;
         var answer = await _groups["a"].ReadAsync(new LedgerQuery(IsLog: false, string.Empty), default).WaitAsync(Bound);
         Assert.Equal(LedgerOutcome.Done, answer.Outcome);
-    }
-
-    void IGroupHost.Send(string election, RaftMessage message) => _ = DeliverAsync(message);
-
-    void IGroupHost.CutOff(string election, string path, long bytes)
-    {
-    }
-
-    void IGroupHost.Failed(string election, string trouble)
-    {
-    }
-
-    void IGroupHost.Majority(string election, int reachable, int eligible)
-    {
     }
 
     private async Task DeliverAsync(RaftMessage message)
