@@ -4,11 +4,9 @@ using AspireElection.Stores.Quorum.Replicated;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>A candidacy that waits at this peer.</summary>
-internal sealed class WaitingCandidacy(Candidacy candidacy, long arrival)
+internal sealed class WaitingCandidacy(Candidacy candidacy)
 {
     public Candidacy Candidacy => candidacy;
-
-    public long Arrival => arrival;
 
     public TaskCompletionSource<Grant> Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -22,6 +20,7 @@ internal sealed class WaitingCandidacy(Candidacy candidacy, long arrival)
 /// <summary>Those who wait at one peer, of which the best stands for it.</summary>
 internal sealed class Candidacies(TimeProvider clock)
 {
+    /// <summary>In the order of their arrival.</summary>
     private readonly List<WaitingCandidacy> _waiting = [];
 
     public int Count => _waiting.Count(w => !w.IsOver);
@@ -45,14 +44,12 @@ internal sealed class Candidacies(TimeProvider clock)
     {
         _waiting.RemoveAll(w => w.IsOver);
         lookAt = long.MaxValue;
-        var now = clock.GetTimestamp();
         WaitingCandidacy? best = null;
         foreach (var waiting in _waiting)
         {
-            var unknown = waiting.Candidacy.KnownTerms.Where(k => k.Leader!.Term > term && k.EndsAt > now).Max(k => (long?)k.EndsAt);
-            if (unknown is { } end)
+            if (waiting.Candidacy.LostUntil(clock, token => token <= term) is > long.MinValue and var end)
                 lookAt = Math.Min(lookAt, end);
-            else if (best is null || IsBetter(waiting, best))
+            else if (best is null || IsBetter(waiting.Candidacy, best.Candidacy))
                 best = waiting;
         }
 
@@ -81,9 +78,5 @@ internal sealed class Candidacies(TimeProvider clock)
         };
     }
 
-    private static bool IsBetter(WaitingCandidacy one, WaitingCandidacy other)
-    {
-        var (a, b) = (one.Candidacy, other.Candidacy);
-        return (Rank.Compare(a.Priority, a.Id.NodeId, b.Priority, b.Id.NodeId) ?? one.Arrival.CompareTo(other.Arrival)) < 0;
-    }
+    private static bool IsBetter(Candidacy one, Candidacy other) => Rank.Compare(one.Priority, one.Id.NodeId, other.Priority, other.Id.NodeId) < 0;
 }

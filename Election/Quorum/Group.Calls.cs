@@ -44,7 +44,7 @@ internal sealed partial class Group
         _proposals.Clear();
         FailReads();
         foreach (var release in _releases)
-            release.TrySetResult();
+            release.TrySetResult(true);
         _releases.Clear();
     }
 
@@ -57,7 +57,7 @@ internal sealed partial class Group
         foreach (var read in _reads.Concat(_nextReads))
             read.Answer.TrySetException(why);
         foreach (var release in _releases)
-            release.TrySetResult();
+            release.TrySetResult(true);
         _renewals.Clear();
         _proposals.Clear();
         _releases.Clear();
@@ -65,6 +65,8 @@ internal sealed partial class Group
         _nextReads = [];
         _held = _lost = null;
         _candidacies.Fail(why);
+        while (_work.Reader.TryRead(out var work))
+            work.Fail(why);
     }
 
     private async Task<T> CallAsync<T>(Action<TaskCompletionSource<T>> call, CancellationToken cancellationToken)

@@ -4,19 +4,18 @@ namespace AspireElection.Stores.Quorum;
 internal sealed partial class Group
 {
     private readonly Dictionary<long, TaskCompletionSource<RenewAnswer>> _renewals = [];
-    private readonly List<TaskCompletionSource> _releases = [];
+    private readonly List<TaskCompletionSource<bool>> _releases = [];
     private (long Term, CandidateId Candidate)? _held;
 
     /// <summary>Held until another peer's higher term took it.</summary>
     private (long Term, CandidateId Candidate)? _lost;
     private Candidacy? _holder;
-    private long _arrivals;
 
     /// <summary>Waits in line at this peer.</summary>
     public async Task<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var waiting = new WaitingCandidacy(candidacy, Interlocked.Increment(ref _arrivals));
+        var waiting = new WaitingCandidacy(candidacy);
         await using var cancelling = cancellationToken.UnsafeRegister(
             static (w, token) => ((WaitingCandidacy)w!).Granted.TrySetCanceled(token), waiting);
         Post(() => Add(waiting), e => waiting.Granted.TrySetException(e));
@@ -78,10 +77,6 @@ internal sealed partial class Group
             return;
         }
 
-        var released = new TaskCompletionSource();
-        _releases.Add(released);
-        released.Task.ContinueWith(
-            static (_, a) => ((TaskCompletionSource<bool>)a!).TrySetResult(true), answer, CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _releases.Add(answer);
     }, cancellationToken);
 }

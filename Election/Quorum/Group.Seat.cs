@@ -21,7 +21,7 @@ internal sealed partial class Group
     private SeatView Seat => new(
         _state.Term,
         _state.Holder,
-        _leaseTerm == _state.Term && _leaseUntil > Now ? _leaseUntil - Now : TimeSpan.Zero,
+        LeftOf(_state.Term),
         _state.Released || (_vacated > 0 && _vacated >= _state.Term));
 
     /// <summary>
@@ -36,7 +36,7 @@ internal sealed partial class Group
             foreach (var entry in _log.After(_appliedTo))
             {
                 if (entry.Kind == EntryKind.Leader && Holder.Parse(entry.Data) is { } holder)
-                    seat = new SeatView(entry.Term, holder, _leaseTerm == entry.Term && _leaseUntil > Now ? _leaseUntil - Now : TimeSpan.Zero, _vacated >= entry.Term);
+                    seat = new SeatView(entry.Term, holder, LeftOf(entry.Term), _vacated >= entry.Term);
                 else if (entry.Kind == EntryKind.Released && entry.Term == seat.Term)
                     seat = seat with { Released = true };
             }
@@ -44,6 +44,8 @@ internal sealed partial class Group
             return seat;
         }
     }
+
+    private TimeSpan LeftOf(long term) => _leaseTerm == term && _leaseUntil > Now ? _leaseUntil - Now : TimeSpan.Zero;
 
     private void Promised(long term, TimeSpan until)
     {

@@ -79,8 +79,8 @@ internal sealed partial class Group : IAsyncDisposable
     /// <summary>A message of another peer. Dropped when too many wait: whoever sent it will say it again.</summary>
     public void Hear(RaftMessage message)
     {
-        if (_trouble is null && _work.Writer.TryWrite(new Work(() => _raft.Step(Now, message), static _ => { })))
-            _wake.Set();
+        if (_trouble is null)
+            TryPost(() => _raft.Step(Now, message), static _ => { });
     }
 
     public async ValueTask DisposeAsync()
@@ -275,8 +275,6 @@ internal sealed partial class Group : IAsyncDisposable
     {
         _trouble = trouble;
         ForgetCalls(trouble);
-        while (_work.Reader.TryRead(out var work))
-            work.Fail(trouble);
     }
 
     private void End()
@@ -284,8 +282,6 @@ internal sealed partial class Group : IAsyncDisposable
         _work.Writer.TryComplete();
         var ended = new ObjectDisposedException(nameof(QuorumStore));
         ForgetCalls(ended);
-        while (_work.Reader.TryRead(out var work))
-            work.Fail(ended);
         _observers.Complete(ended);
     }
 

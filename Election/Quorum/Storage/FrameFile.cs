@@ -129,14 +129,10 @@ internal sealed class FrameFile : IDisposable
     /// </summary>
     private static bool IsFollowed(ReadOnlySpan<byte> bytes)
     {
-        Span<byte> magic = stackalloc byte[4];
-        BinaryPrimitives.WriteUInt32LittleEndian(magic, Magic);
-        for (var at = bytes.IndexOf(magic); at >= 0;)
+        for (var at = 0; at < bytes.Length; at++)
         {
             if (TryRead(bytes[at..]) is not null)
                 return true;
-            var next = bytes[(at + 1)..].IndexOf(magic);
-            at = next < 0 ? -1 : at + 1 + next;
         }
 
         return false;

@@ -57,13 +57,7 @@ internal sealed class GroupLog : IDisposable
     public IEnumerable<LogEntry> After(long index) => _entries.Where(e => e.Index > index);
 
     /// <summary>How many bytes the entries behind an index hold.</summary>
-    public long SizeAfter(long index)
-    {
-        var size = 0L;
-        for (var i = _entries.Count - 1; i >= 0 && _entries[i].Index > index; i--)
-            size += _entries[i].Data.Length;
-        return size;
-    }
+    public long SizeAfter(long index) => After(index).Sum(e => (long)e.Data.Length);
 
     /// <summary>Reads the file, which comes into being with the first that is stored.</summary>
     /// <param name="path">The file.</param>

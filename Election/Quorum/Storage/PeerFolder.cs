@@ -40,9 +40,6 @@ internal sealed class PeerFolder : IDisposable
 
     public string LogOf(string election) => Path.Combine(Root, NameOf(election), "log");
 
-    /// <summary>The folders of elections that there are.</summary>
-    public int Elections => Directory.GetDirectories(Root).Length;
-
     public void Dispose() => _lock.Dispose();
 
     /// <summary>Windows: sharing and lock violation; elsewhere: EWOULDBLOCK of Linux and of macOS. Anything else is no lock.</summary>
