@@ -4,7 +4,7 @@ using AspireElection.Stores.Quorum.Wire;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>Asks peers and waits for their answers, each for a bounded time.</summary>
-internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> send)
+internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<string, byte[]> send)
 {
     private readonly ConcurrentDictionary<long, (string Peer, TaskCompletionSource<byte[]?> Answer)> _pending = new();
     private long _last;
@@ -32,20 +32,14 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
     }
 
     /// <summary>
-    /// Asks all at once and hands over each answer as it comes, until that is enough, or all have answered, or the time is
+    /// Asks all others at once and hands over each answer as it comes, until that is enough, or all have answered, or the time is
     /// over.
     /// </summary>
     public async Task AskAllAsync(
-        IEnumerable<string> peers,
-        string election,
-        Question question,
-        byte[] body,
-        TimeSpan limit,
-        Func<string, byte[], bool> isEnough,
-        CancellationToken cancellationToken)
+        string election, Question question, byte[] body, TimeSpan limit, Func<string, byte[], bool> isEnough, CancellationToken cancellationToken)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var open = peers.Select(async peer => (Peer: peer, Answer: await OneAsync(peer))).ToList();
+        var open = peers.Others.Keys.Select(async peer => (Peer: peer, Answer: await OneAsync(peer))).ToList();
         while (open.Count > 0)
         {
             var next = await Task.WhenAny(open);
@@ -72,6 +66,16 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
             }
         }
     }
+
+    /// <summary>The same until a majority has answered. An answer counts where <paramref name="take"/> takes it.</summary>
+    public Task AskMajorityAsync(
+        string election, Question question, byte[] body, TimeSpan limit, Headcount count, Func<string, byte[], bool> take, CancellationToken cancellationToken) =>
+        AskAllAsync(election, question, body, limit, (peer, answer) =>
+        {
+            if (take(peer, answer))
+                count.Add(peer);
+            return count.IsMajority;
+        }, cancellationToken);
 
     /// <summary>An answer came; it counts only from the peer that was asked.</summary>
     public void Hear(string peer, PeerMessage.Answered answered)

@@ -32,7 +32,7 @@ public sealed class QuorumClient : IAsyncDisposable
     {
         _peers = new PeerList(Claim.Client, peers, initialLeaders);
         _clock = clock;
-        _requests = new PeerRequests(clock, (peer, content) => _connections!.Send(peer, content));
+        _requests = new PeerRequests(_peers, clock, (peer, content) => _connections!.Send(peer, content));
         _connections = new PeerConnections(
             _peers, new ClusterKey(clusterKey), clock, new QuorumReporter(NullLogger.Instance, clock), static () => false, Hear);
     }
@@ -91,33 +91,22 @@ public sealed class QuorumClient : IAsyncDisposable
         var body = Bytes.Write(query.Write);
         byte[]? result = null;
         // Whoever leads answers; it has the others confirm that it does.
-        await _requests.AskAllAsync(_peers.All, election, Question.Read, body, Limit, (_, answer) =>
+        await _requests.AskAllAsync(election, Question.Read, body, Limit, (_, answer) =>
             (result = LedgerAnswer.Parse(answer)?.Result) is not null, cancellationToken);
         if (result is not null)
             return result;
         var known = new Dictionary<string, PeerKnowledge>(StringComparer.Ordinal);
         await MajorityAsync(election, Question.Knowledge, body, (peer, answer) => PeerKnowledge.Parse(answer) is { } told && known.TryAdd(peer, told), cancellationToken);
-        return PeerKnowledge.Certain(known)
-            ?? throw new StoreUnavailableException("quorum: nobody leads, and whether the last write is stored by a majority is not known until somebody does");
+        return PeerKnowledge.Certain(known) ?? throw new StoreUnavailableException(PeerKnowledge.Uncertain);
     }
 
     private async Task MajorityAsync(
         string election, Question question, byte[] body, Func<string, byte[], bool> take, CancellationToken cancellationToken)
     {
-        var reached = new HashSet<string>(StringComparer.Ordinal);
-        await _requests.AskAllAsync(_peers.All, election, question, body, Limit, (peer, answer) =>
-        {
-            if (take(peer, answer))
-                reached.Add(peer);
-            return HasMajority();
-        }, cancellationToken);
-        if (!HasMajority())
-        {
-            throw new StoreUnavailableException(
-                $"quorum: no majority: {_peers.Initial.Count(reached.Contains)} of {_peers.Initial.Count} peers reachable");
-        }
-
-        bool HasMajority() => _peers.Initial.Count(reached.Contains) > _peers.Initial.Count / 2;
+        var count = new Headcount(_peers.Self, _peers.Initial);
+        await _requests.AskMajorityAsync(election, question, body, Limit, count, take, cancellationToken);
+        if (!count.IsMajority)
+            throw new StoreUnavailableException(count.NoMajority);
     }
 
     private void Hear(Connection connection, ReadOnlyMemory<byte> content)

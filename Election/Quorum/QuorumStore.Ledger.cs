@@ -148,7 +148,7 @@ public sealed partial class QuorumStore
             if ((answer.Result ?? await ReadWithoutLeaderAsync(election, query, cancellationToken)) is { } result)
                 return result;
             if (_clock.GetTimestamp() >= end)
-                throw new StoreUnavailableException("quorum: nobody leads, and whether the last write is stored by a majority is not known until somebody does");
+                throw new StoreUnavailableException(PeerKnowledge.Uncertain);
             await Task.Delay(LedgerPause, _clock, cancellationToken);
         }
     }

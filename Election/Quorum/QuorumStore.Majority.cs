@@ -56,16 +56,10 @@ public sealed partial class QuorumStore
         string election, Question question, byte[] body, Func<string, byte[], bool> take, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var eligible = Of(election).Eligible;
-        var reached = new HashSet<string>(StringComparer.Ordinal) { _peers.Self };
-        if (!HasMajority())
+        var count = new Headcount(_peers.Self, Of(election).Eligible);
+        if (!count.IsMajority)
         {
-            await _requests.AskAllAsync(_peers.Others.Keys, election, question, body, MajorityLimit, (peer, answer) =>
-            {
-                if (take(peer, answer))
-                    reached.Add(peer);
-                return HasMajority();
-            }, cancellationToken);
+            await _requests.AskMajorityAsync(election, question, body, MajorityLimit, count, take, cancellationToken);
         }
         else
         {
@@ -75,18 +69,8 @@ public sealed partial class QuorumStore
                     static t => _ = t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         }
 
-        var voters = eligible.Count(reached.Contains);
-        _reporter.Majority(election, voters, eligible.Count);
-        if (!HasMajority())
-            throw NoMajority(eligible, reached);
-
-        bool HasMajority() => eligible.Count(reached.Contains) > eligible.Count / 2;
-    }
-
-    private StoreUnavailableException NoMajority(IReadOnlyCollection<string> eligible, HashSet<string> reached)
-    {
-        var silent = string.Join(", ", eligible.Where(p => !reached.Contains(p)).Order(StringComparer.Ordinal));
-        return new StoreUnavailableException(
-            $"quorum: no majority: {eligible.Count(reached.Contains)} of {eligible.Count} peers reachable ({silent} {(IsCut() ? "are cut off by a drill" : "did not answer")})");
+        _reporter.Majority(election, count.Reached, count.Voters.Count);
+        if (!count.IsMajority)
+            throw new StoreUnavailableException($"{count.NoMajority} ({string.Join(", ", count.Silent)} {(IsCut() ? "are cut off by a drill" : "did not answer")})");
     }
 }

@@ -59,7 +59,7 @@ public sealed partial class QuorumStore : IElectionStore
         _reporter = new QuorumReporter(logger ?? NullLogger.Instance, clock, majority, dropped);
         if (_folder.IsTemporary)
             _reporter.Temporary(_folder.Root);
-        _requests = new PeerRequests(clock, (peer, content) => _connections!.Send(peer, content));
+        _requests = new PeerRequests(_peers, clock, (peer, content) => _connections!.Send(peer, content));
         _connections = new PeerConnections(_peers, new ClusterKey(options.ClusterKey), clock, _reporter, () => IsCut(), Hear);
     }
 

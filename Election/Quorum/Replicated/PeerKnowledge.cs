@@ -9,6 +9,9 @@ namespace AspireElection.Stores.Quorum.Replicated;
 /// <param name="Result">The answer to the query; null where it does not know whether its last entries are committed.</param>
 internal sealed record PeerKnowledge(long LastTerm, long LastIndex, IReadOnlyList<string> Eligible, byte[]? Result)
 {
+    /// <summary>For people, where nothing is <see cref="Certain"/>.</summary>
+    public const string Uncertain = "quorum: nobody leads, and whether the last write is stored by a majority is not known until somebody does";
+
     /// <summary>
     /// Of a majority the log that goes farthest holds all that was ever committed: as with a vote. If its peer knows that all
     /// of it is committed, that is the state; else nobody can tell before the next leader, and null is the answer.
