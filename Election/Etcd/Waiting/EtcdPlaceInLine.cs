@@ -132,8 +132,7 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
     private SeatLook Hear(SeatLook look)
     {
         cache.Hear(look);
-        if (cache.Newest.Sighting is { } seen)
-            candidacy.Saw(seen);
+        candidacy.Saw(cache.Newest.Sighting);
         _created = look.Line.FirstOrDefault(p => p.Key == _key)?.Created ?? throw LeaseLost();
         return look;
     }

@@ -30,7 +30,7 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
         {
             // Another client of this incarnation may have joined before.
             var before = await lease.LookAsync(RequestBound.Longest, cancellationToken);
-            joined = before.TryGetValue(key, out var text) && MembersLease.Parse(text, LeaseJson.Default.Member) is { } known ? known.Joined : api.Time.Now;
+            joined = before.TryGetValue(key, out var text) && ForeignJson.Parse(text, LeaseJson.Default.Member) is { } known ? known.Joined : api.Time.Now;
         }
 
         var member = self with { Joined = joined, LastHeartbeat = api.Time.Now };
@@ -89,7 +89,7 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
 
     private Member[] Members(IDictionary<string, string> all) => all
         .Where(a => a.Key.StartsWith(MembersLease.MemberPrefix, StringComparison.Ordinal))
-        .Select(a => MembersLease.Parse(a.Value, LeaseJson.Default.Member))
+        .Select(a => ForeignJson.Parse(a.Value, LeaseJson.Default.Member))
         .OfType<Member>()
         .Where(m => m.Id is { NodeId: not null, Incarnation: not null })
         .Select(AsRenewed)

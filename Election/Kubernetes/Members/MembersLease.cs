@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
@@ -33,20 +31,6 @@ internal sealed class MembersLease(LeaseApi api, string name)
 
     /// <summary>What a member or a waiter is called in an annotation, whose name may be short only.</summary>
     public static string KeyOf(CandidateId id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}")).AsSpan(0, 16));
-
-    /// <summary>Null for the value of somebody else, who is nobody.</summary>
-    public static T? Parse<T>(string text, JsonTypeInfo<T> shape)
-        where T : class
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(text, shape);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
 
     public async ValueTask<IDictionary<string, string>> LookAsync(TimeSpan bound, CancellationToken cancellationToken) =>
         Hear((await api.LookAsync(name, bound, cancellationToken)).Lease);
@@ -124,7 +108,7 @@ internal sealed class MembersLease(LeaseApi api, string name)
             {
                 Volatile.Write(ref _newest, heard);
                 Silent.Saw(heard.Annotations.Where(a => IsBeat(a.Key, heard.Annotations))
-                    .Select(a => (a.Key, a.Value, api.Time.Now - Parse(a.Value, LeaseJson.Default.Member)?.LastHeartbeat)));
+                    .Select(a => (a.Key, a.Value, api.Time.Now - ForeignJson.Parse(a.Value, LeaseJson.Default.Member)?.LastHeartbeat)));
             }
         }
 

@@ -50,15 +50,8 @@ internal sealed record TermRecord(
     {
         if (annotations is null || !annotations.TryGetValue(Annotation, out var text))
             return null;
-        try
-        {
-            var record = JsonSerializer.Deserialize(text, LeaseJson.Default.TermRecord);
-            return record is { Version: Known, Token: > 0, Milliseconds: > 0 and <= int.MaxValue, Holder: { NodeId: not null, Incarnation: not null } } ? record : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        var record = ForeignJson.Parse(text, LeaseJson.Default.TermRecord);
+        return record is { Version: Known, Token: > 0, Milliseconds: > 0 and <= int.MaxValue, Holder: { NodeId: not null, Incarnation: not null } } ? record : null;
     }
 
     public string ToText() => JsonSerializer.Serialize(this, LeaseJson.Default.TermRecord);

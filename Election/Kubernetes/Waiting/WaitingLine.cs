@@ -65,7 +65,7 @@ internal sealed class WaitingLine(MembersLease lease)
 
     private static IEnumerable<(string Key, Waiter Waiter)> Line(IDictionary<string, string> all) => all
         .Where(a => a.Key.StartsWith(MembersLease.WaiterPrefix, StringComparison.Ordinal))
-        .Select(a => (a.Key[MembersLease.WaiterPrefix.Length..], MembersLease.Parse(a.Value, LeaseJson.Default.Waiter)!))
+        .Select(a => (a.Key[MembersLease.WaiterPrefix.Length..], ForeignJson.Parse(a.Value, LeaseJson.Default.Waiter)!))
         .Where(w => w.Item2 is not null);
 
     /// <summary>Changes of this process in their order: a place that is given up must not be written again by an earlier one.</summary>

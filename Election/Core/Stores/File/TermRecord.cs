@@ -30,20 +30,11 @@ internal sealed record TermRecord(
 
     public bool IsHeldUnder(Term term) => !Released && Token == term.Token && IsOf(term.Candidate);
 
-    /// <summary>Null for what a creator left that died, or is stopped, before it had written.</summary>
-    public static TermRecord? Parse(string text)
-    {
-        try
-        {
-            var record = JsonSerializer.Deserialize(text, FileJson.Default.TermRecord);
-            return record?.Lease > TimeSpan.Zero ? record : null;
-        }
-        catch (JsonException)
-        {
-            // Empty or half written: nobody holds the seat by it, and whoever looks at it gives it a lease of its own.
-            return null;
-        }
-    }
+    /// <summary>
+    /// Null for what a creator left that died, or is stopped, before it had written: nobody holds the seat by it, and whoever looks at it
+    /// gives it a lease of its own.
+    /// </summary>
+    public static TermRecord? Parse(string text) => ForeignJson.Parse(text, FileJson.Default.TermRecord) is { Lease.Ticks: > 0 } record ? record : null;
 
     public string ToText() => JsonSerializer.Serialize(this, FileJson.Default.TermRecord);
 }
