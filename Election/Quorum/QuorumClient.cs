@@ -103,10 +103,28 @@ public sealed class QuorumClient : IAsyncDisposable
     private async Task MajorityAsync(
         string election, Question question, byte[] body, Func<string, byte[], bool> take, CancellationToken cancellationToken)
     {
-        var count = new Headcount(_peers.Self, _peers.Initial);
+        var count = new Headcount(_peers.Self, await VotersAsync(election, cancellationToken));
         await _requests.AskMajorityAsync(election, question, body, Limit, count, take, cancellationToken);
         if (!count.IsMajority)
             throw new StoreUnavailableException(count.NoMajority);
+    }
+
+    /// <summary>Who may vote. Peers may have been made eligible since the start: the list only grows, so the longest that is told counts.</summary>
+    private async Task<IReadOnlyCollection<string>> VotersAsync(string election, CancellationToken cancellationToken)
+    {
+        if (_peers.Initial.Count == _peers.All.Count)
+            return _peers.All;
+        var count = new Headcount(_peers.Self, _peers.Initial);
+        var nothing = Bytes.Write(new LedgerQuery(IsLog: true, string.Empty).Write);
+        await _requests.AskMajorityAsync(election, Question.Knowledge, nothing, Limit, count, (_, answer) =>
+        {
+            if (PeerKnowledge.Parse(answer) is not { } told)
+                return false;
+            if (told.Eligible.Count > count.Voters.Count)
+                count.Voters = told.Eligible;
+            return true;
+        }, cancellationToken);
+        return count.IsMajority ? count.Voters : throw new StoreUnavailableException(count.NoMajority);
     }
 
     private void Hear(Connection connection, ReadOnlyMemory<byte> content)

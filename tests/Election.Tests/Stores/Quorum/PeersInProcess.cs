@@ -38,7 +38,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
         await OpenAsync([]);
     }
 
-    public QuorumClient Client() => new(_list, [], Key, BootClock.Instance);
+    public QuorumClient Client(params string[] initial) => new(_list, initial, Key, BootClock.Instance);
 
     public static void MapQuorum(WebApplication server, QuorumStore store)
     {

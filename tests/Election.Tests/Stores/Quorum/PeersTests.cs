@@ -101,6 +101,30 @@ public sealed class PeersTests
         Assert.Equal("value", (await client.ReadAsync(Election, "k", default))["key"]);
     }
 
+    [Fact]
+    public async Task An_onlooker_counts_the_peers_that_were_made_eligible_later()
+    {
+        await using var peers = await PeersInProcess.StartAsync(3, "p1");
+        await using var client = peers.Client("p1");
+        var first = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(60));
+        await peers.Stores[0].MakeEligibleAsync(Election, "p2", default).WaitAsync(Bound);
+        // The next change waits for a lease under this one.
+        await peers.Stores[0].RenewAsync(first.Term, TimeSpan.FromSeconds(60), default).AsTask().WaitAsync(Bound);
+        await peers.Stores[0].MakeEligibleAsync(Election, "p3", default).WaitAsync(Bound);
+        await peers.Stores[0].ReleaseAsync(first.Term, default);
+        var next = await Acquire(peers.Stores[1], "p2", TimeSpan.FromSeconds(60));
+        peers.Stores[0].IsCut = static () => true;
+        await using var sightings = client.ObserveAsync(Election, default).GetAsyncEnumerator();
+        Assert.True(await sightings.MoveNextAsync().AsTask().WaitAsync(Bound));
+        Assert.Equal(next.Term.Token, sightings.Current.Leader?.Term);
+
+        // Nor is the one that could vote from the start a majority any more.
+        peers.Stores[0].IsCut = static () => false;
+        peers.Stores[1].IsCut = peers.Stores[2].IsCut = static () => true;
+        var none = await Assert.ThrowsAsync<StoreUnavailableException>(() => client.ListAsync(Election, default));
+        Assert.Equal("quorum: no majority: 1 of 3 peers reachable", none.Message);
+    }
+
     private static Candidacy Stand(string node, TimeSpan lease) => new(Election, new CandidateId(node, Guid.NewGuid().ToString("N")), lease);
 
     private static Task<Grant> Acquire(QuorumStore store, string node, TimeSpan? lease = null) =>
