@@ -36,7 +36,12 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
     /// over.
     /// </summary>
     public async Task AskAllAsync(
-        string election, Question question, byte[] body, TimeSpan limit, Func<string, byte[], bool> isEnough, CancellationToken cancellationToken)
+        string election,
+        Question question,
+        byte[] body,
+        TimeSpan limit,
+        Func<string, byte[], bool> isEnough,
+        CancellationToken cancellationToken)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var open = peers.Others.Keys.Select(async peer => (Peer: peer, Answer: await OneAsync(peer))).ToList();
@@ -69,7 +74,13 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
 
     /// <summary>The same until a majority has answered. An answer counts where <paramref name="take"/> takes it.</summary>
     public Task AskMajorityAsync(
-        string election, Question question, byte[] body, TimeSpan limit, Headcount count, Func<string, byte[], bool> take, CancellationToken cancellationToken) =>
+        string election,
+        Question question,
+        byte[] body,
+        TimeSpan limit,
+        Headcount count,
+        Func<string, byte[], bool> take,
+        CancellationToken cancellationToken) =>
         AskAllAsync(election, question, body, limit, (peer, answer) =>
         {
             if (take(peer, answer))

@@ -43,7 +43,12 @@ internal sealed class PeerConnections : IAsyncDisposable
     /// <param name="isCut">Whether nothing may come or go now.</param>
     /// <param name="heard">Told what a peer said, and over which connection it can be answered; must not block.</param>
     public PeerConnections(
-        PeerList peers, ClusterKey key, TimeProvider clock, QuorumReporter reporter, Func<bool> isCut, Action<Connection, ReadOnlyMemory<byte>> heard)
+        PeerList peers,
+        ClusterKey key,
+        TimeProvider clock,
+        QuorumReporter reporter,
+        Func<bool> isCut,
+        Action<Connection, ReadOnlyMemory<byte>> heard)
     {
         _peers = peers;
         _key = key;

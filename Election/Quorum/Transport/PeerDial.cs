@@ -31,7 +31,13 @@ internal sealed class PeerDial : IAsyncDisposable
     private volatile bool _isUp;
 
     public PeerDial(
-        string peer, PeerList peers, ClusterKey key, HttpMessageInvoker http, TimeProvider clock, QuorumReporter reporter, Action<Connection, ReadOnlyMemory<byte>> heard)
+        string peer,
+        PeerList peers,
+        ClusterKey key,
+        HttpMessageInvoker http,
+        TimeProvider clock,
+        QuorumReporter reporter,
+        Action<Connection, ReadOnlyMemory<byte>> heard)
     {
         _peer = peer;
         _address = new UriBuilder(peers.Others[peer]) { Scheme = Uri.UriSchemeWs, Path = PeerConnections.Path }.Uri;
