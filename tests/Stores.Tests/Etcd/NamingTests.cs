@@ -11,11 +11,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task A_release_begins_the_term_of_who_stands_right_behind_in_one_write()
     {
-        var leading = Store();
-        var held = await Acquire(leading, Stand("leader", priority: 5));
-        var waiting = Campaign(Store(), Stand("next"));
-        await UntilInLine(2);
-        await UntilKnownAsync(leading, 1);
+        var (leading, held, waiting) = await LeadBeforeAsync(Store(), Stand("next"), priority: 5);
         var before = (await LookAsync()).Revision;
         await leading.ReleaseAsync(held.Term, Ending);
         var grant = await waiting.WaitAsync(Bound);
@@ -148,13 +144,9 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task Who_has_seen_a_higher_token_than_the_one_it_is_given_takes_a_higher_one()
     {
-        var leading = Store();
-        var held = await Acquire(leading, Stand("leader"));
         var remembering = Stand("next");
         remembering.SawToken(FencingToken.Max / 2);
-        var waiting = Campaign(Store(), remembering);
-        await UntilInLine(2);
-        await UntilKnownAsync(leading, 1);
+        var (leading, held, waiting) = await LeadBeforeAsync(Store(), remembering);
         await leading.ReleaseAsync(held.Term, Ending);
         Assert.True((await waiting.WaitAsync(Bound)).Term.Token > FencingToken.Max / 2);
     }
@@ -174,11 +166,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         await EtcdFacts.DeleteAsync(Admin, key);
         await EtcdFacts.DeleteAsync(Admin, EtcdKeys.Term(Election));
 
-        var leading = Store();
-        var held = await Acquire(leading, Stand("leader"));
-        var waiting = Campaign(Store(), next);
-        await UntilInLine(2);
-        await UntilKnownAsync(leading, 1);
+        var (leading, held, waiting) = await LeadBeforeAsync(Store(), next);
         await leading.ReleaseAsync(held.Term, Ending);
         Assert.True((await waiting.WaitAsync(Bound)).AnchoredAt >= seen.EndsAt, "two may trust at one time");
     }
@@ -186,12 +174,8 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task The_last_words_of_who_named_a_successor_are_kept_and_nothing_else()
     {
-        var leading = Store();
-        var held = await Acquire(leading, Stand("leader"));
         var next = Store();
-        var waiting = Campaign(next, Stand("next"));
-        await UntilInLine(2);
-        await UntilKnownAsync(leading, 1);
+        var (leading, held, waiting) = await LeadBeforeAsync(next, Stand("next"));
         await leading.WriteAsync(held.Term, "job", "1", Ending);
         await leading.ReleaseAsync(held.Term, Ending);
         var grant = await waiting.WaitAsync(Bound);
@@ -201,6 +185,17 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         await next.WriteAsync(grant.Term, "job", "3", Ending);
         await Assert.ThrowsAsync<StaleTermException>(() => leading.WriteAsync(held.Term, "handover", "late", Ending).AsTask());
         Assert.Equal([new("handover/end", "goodbye"), new("job", "3")], (await next.ReadAsync(Election, "", Ending)).OrderBy(v => v.Key));
+    }
+
+    /// <summary>A leader that knows of one candidate behind it.</summary>
+    private async Task<(EtcdStore Leading, Grant Held, Task<Grant> Waiting)> LeadBeforeAsync(EtcdStore store, Candidacy next, int priority = 0)
+    {
+        var leading = Store();
+        var held = await Acquire(leading, Stand("leader", priority: priority));
+        var waiting = Campaign(store, next);
+        await UntilInLine(2);
+        await UntilKnownAsync(leading, 1);
+        return (leading, held, waiting);
     }
 
     /// <summary>By a leader that has seen the line in a revision; else as it is now.</summary>

@@ -1,10 +1,21 @@
+using AspireElection.Stores.Etcd;
+using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
 /// <summary>A server tells the second, the node's clock what is in it, and no more.</summary>
-public sealed class ServerTimeTests
+public sealed class ServerTimeTests(EtcdServer server) : EtcdTests(server)
 {
+    [Fact]
+    public async Task A_term_is_numbered_by_the_time_of_the_server()
+    {
+        await using var store = new EtcdStore(EtcdOptions.Parse(Server.ConnectionString), new OffsetClock(TimeSpan.Zero, TimeSpan.FromHours(-5)));
+        var grant = await Acquire(store, Stand("node-1"));
+        var told = DateTimeOffset.FromUnixTimeMilliseconds(grant.Term.Token / 1000);
+        Assert.InRange(told, DateTimeOffset.UtcNow - Bound, DateTimeOffset.UtcNow.AddSeconds(1.01));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(5)]

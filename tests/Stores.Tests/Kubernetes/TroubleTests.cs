@@ -36,7 +36,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
         });
         await using var store = new KubernetesStore(tampered, Space);
         var one = Store();
-        var held = await one.AcquireAsync(Stand("node-1"), default).AsTask().WaitAsync(Bound);
+        var held = await Acquire(one, Stand("node-1"));
         var waiting = store.AcquireAsync(Stand("node-2"), default).AsTask();
         await using var sightings = store.ObserveAsync(Election, default).GetAsyncEnumerator();
         Assert.True(await sightings.MoveNextAsync());
@@ -57,12 +57,12 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
             : refused % 3 == 1 ? Tampering.Refusal(HttpStatusCode.TooManyRequests, "too many requests, please try again later")
             : Tampering.Refusal(HttpStatusCode.InternalServerError, "etcdserver: request timed out"));
         await using var store = new KubernetesStore(tampered, Space);
-        var held = await store.AcquireAsync(Stand("node-1", TimeSpan.FromSeconds(30)), default).AsTask().WaitAsync(Bound);
+        var held = await Acquire(store, Stand("node-1", TimeSpan.FromSeconds(30)));
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(held.Term, TimeSpan.FromSeconds(30), default));
         await store.WriteAsync(held.Term, "key", "value", default);
         Assert.Equal("value", (await store.ReadAsync(Election, "", default))["key"]);
         await store.ReleaseAsync(held.Term, default);
-        await Store().AcquireAsync(Stand("node-2"), default).AsTask().WaitAsync(Bound);
+        await Acquire(Store(), Stand("node-2"));
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
             return Tampering.Refusal(HttpStatusCode.GatewayTimeout, "Timeout: request did not complete within requested timeout");
         });
         await using var store = new KubernetesStore(tampered, Space);
-        var held = await store.AcquireAsync(Stand("node-1"), default).AsTask().WaitAsync(Bound);
+        var held = await Acquire(store, Stand("node-1"));
         Assert.True(lost);
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(held.Term, TimeSpan.FromMinutes(1), default));
     }
@@ -106,10 +106,10 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
         var configuration = Server.Configuration(space: Space);
         configuration.TokenProvider = new ServiceAccountToken(file);
         await using var store = new KubernetesStore(new KubernetesOptions(configuration));
-        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.AcquireAsync(Stand("node-1"), default).AsTask().WaitAsync(Bound));
+        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1")));
         Assert.EndsWith("refused the credentials (401); renew the token or the certificate of this node", refused.Message);
         await File.WriteAllTextAsync(file, "admin\n");
-        var held = await store.AcquireAsync(Stand("node-1"), default).AsTask().WaitAsync(Bound);
+        var held = await Acquire(store, Stand("node-1"));
         File.Delete(file);
         refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.RenewAsync(held.Term, TimeSpan.FromMinutes(1), default).AsTask());
         Assert.EndsWith("cannot be asked, because the token of the service account cannot be read; look at its file", refused.Message);
@@ -121,7 +121,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
         var held = await Store().AcquireAsync(Stand("node-1", TimeSpan.FromSeconds(1)), default).AsTask().WaitAsync(Bound);
         var patch = new V1Patch("""{"spec":{"holderIdentity":""}}""", V1Patch.PatchType.MergePatch);
         await Client.CoordinationV1.PatchNamespacedLeaseAsync(patch, Election, Space);
-        var next = await Store().AcquireAsync(Stand("node-2"), default).AsTask().WaitAsync(Bound);
+        var next = await Acquire(Store(), Stand("node-2"));
         Assert.True(next.AnchoredAt >= held.AnchoredAt + TimeSpan.FromSeconds(1).ToTicksOf(BootClock.Instance));
     }
 
@@ -131,7 +131,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
         var lease = new V1Lease { Metadata = new V1ObjectMeta { Name = Election, Labels = new Dictionary<string, string> { ["team"] = "a" } }, Spec = new V1LeaseSpec() };
         await Client.CoordinationV1.CreateNamespacedLeaseAsync(lease, Space);
         var store = Store();
-        var held = await store.AcquireAsync(Stand("node-1"), default).AsTask().WaitAsync(Bound);
+        var held = await Acquire(store, Stand("node-1"));
         await store.ReleaseAsync(held.Term, default);
         Assert.Equal("a", (await LeaseAsync())!.Metadata.Labels["team"]);
     }

@@ -56,13 +56,8 @@ public sealed class ReleaseNewsTests
     [Fact]
     public void A_release_that_was_not_heard_is_said_again_until_somebody_leads()
     {
-        Elect("a", LongLease);
-        _group.Stand("b", lease: LongLease);
-        _group.Beat("a");
-        _group.Do("a", r => r.Transfer(_group.Now, r.Term));
-        _group.Deliver(m => m is not (TimeoutNow or SeatReleased));
+        ReleaseUnheard();
         Assert.Equal(RaftRole.Follower, _group["a"].Role);
-        _group.Lose();
         _group.RunWithin(300, () => _group["b"].Leads);
         Assert.Equal(TimeSpan.MaxValue, _group["a"].WakeAt);
     }
@@ -83,12 +78,7 @@ public sealed class ReleaseNewsTests
     [Fact]
     public void A_release_is_said_until_a_connection_is_back()
     {
-        Elect("a", LongLease);
-        _group.Stand("b", lease: LongLease);
-        _group.Beat("a");
-        _group.Do("a", r => r.Transfer(_group.Now, r.Term));
-        _group.Deliver(m => m is not (TimeoutNow or SeatReleased));
-        _group.Lose();
+        ReleaseUnheard();
         var backAt = _group.Now + TimeSpan.FromSeconds(5);
         _group.RunUntil(() => _group.Now >= backAt, "ac");
         _group.RunUntil(() => _group["b"].Leads);
@@ -125,6 +115,17 @@ public sealed class ReleaseNewsTests
         // Nor does a campaign that the leader before it asked for.
         Assert.False(_group.Answer<VoteAnswer>(new VoteRequest("a", "b", 2, 9, 9, 1)).Granted);
         Assert.Equal("c", _group["b"].Leader);
+    }
+
+    /// <summary>a gives the seat back while b waits, and the news is lost.</summary>
+    private void ReleaseUnheard()
+    {
+        Elect("a", LongLease);
+        _group.Stand("b", lease: LongLease);
+        _group.Beat("a");
+        _group.Do("a", r => r.Transfer(_group.Now, r.Term));
+        _group.Deliver(m => m is not (TimeoutNow or SeatReleased));
+        _group.Lose();
     }
 
     private void Elect(string id, TimeSpan lease)
