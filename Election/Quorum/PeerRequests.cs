@@ -4,7 +4,7 @@ using AspireElection.Stores.Quorum.Wire;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>Asks peers and waits for their answers, each for a bounded time.</summary>
-internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> send)
+internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<string, byte[]> send)
 {
     private readonly ConcurrentDictionary<long, (string Peer, TaskCompletionSource<byte[]?> Answer)> _pending = new();
     private long _last;
@@ -18,14 +18,7 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
         _pending[number] = (peer, answer);
         try
         {
-            send(peer, Bytes.Write(w =>
-            {
-                w.Write((byte)MessageKind.Ask);
-                w.Write(election);
-                w.Write(number);
-                w.Write((byte)question);
-                w.WriteBlock(body);
-            }));
+            send(peer, new PeerMessage.Asked(election, number, question, body).ToBytes());
             return await answer.Task.WaitAsync(limit, clock, cancellationToken);
         }
         catch (TimeoutException)
@@ -39,11 +32,10 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
     }
 
     /// <summary>
-    /// Asks all at once and hands over each answer as it comes, until that is enough, or all have answered, or the time is
+    /// Asks all others at once and hands over each answer as it comes, until that is enough, or all have answered, or the time is
     /// over.
     /// </summary>
     public async Task AskAllAsync(
-        IEnumerable<string> peers,
         string election,
         Question question,
         byte[] body,
@@ -52,7 +44,7 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
         CancellationToken cancellationToken)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var open = peers.Select(async peer => (Peer: peer, Answer: await OneAsync(peer))).ToList();
+        var open = peers.Others.Keys.Select(async peer => (Peer: peer, Answer: await OneAsync(peer))).ToList();
         while (open.Count > 0)
         {
             var next = await Task.WhenAny(open);
@@ -80,18 +72,26 @@ internal sealed class PeerRequests(TimeProvider clock, Action<string, byte[]> se
         }
     }
 
-    /// <summary>The same for what came over a line, where it is an answer.</summary>
-    public void Hear(string peer, ReadOnlyMemory<byte> content) => _ = Bytes.TryRead(content, r =>
-    {
-        if ((MessageKind)r.ReadByte() == MessageKind.Answer)
-            Hear(peer, r.ReadInt64(), r.ReadBoolean() ? r.ReadBlock() : null);
-        return this;
-    });
+    /// <summary>The same until a majority has answered. An answer counts where <paramref name="take"/> takes it.</summary>
+    public Task AskMajorityAsync(
+        string election,
+        Question question,
+        byte[] body,
+        TimeSpan limit,
+        Headcount count,
+        Func<string, byte[], bool> take,
+        CancellationToken cancellationToken) =>
+        AskAllAsync(election, question, body, limit, (peer, answer) =>
+        {
+            if (take(peer, answer))
+                count.Add(peer);
+            return count.IsMajority;
+        }, cancellationToken);
 
     /// <summary>An answer came; it counts only from the peer that was asked.</summary>
-    public void Hear(string peer, long number, byte[]? answer)
+    public void Hear(string peer, PeerMessage.Answered answered)
     {
-        if (_pending.TryGetValue(number, out var pending) && pending.Peer == peer)
-            pending.Answer.TrySetResult(answer);
+        if (_pending.TryGetValue(answered.Number, out var pending) && pending.Peer == peer)
+            pending.Answer.TrySetResult(answered.Body);
     }
 }

@@ -1,9 +1,9 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using AspireElection.Stores.Quorum.Replicated;
 using AspireElection.Stores.Quorum.Transport;
 using AspireElection.Stores.Quorum.Wire;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Stores.Quorum;
 
@@ -19,10 +19,10 @@ public sealed class QuorumClient : IAsyncDisposable
 
     private readonly PeerList _peers;
     private readonly TimeProvider _clock;
-    private readonly PeerLines _lines;
+    private readonly PeerConnections _connections;
     private readonly PeerRequests _requests;
 
-    /// <summary>Opens lines to all peers, now and again when they break.</summary>
+    /// <summary>Opens connections to all peers, now and again when they break.</summary>
     /// <param name="peers">As on every peer.</param>
     /// <param name="initialLeaders">As on every peer; empty for all.</param>
     /// <param name="clusterKey">As on every peer.</param>
@@ -32,16 +32,9 @@ public sealed class QuorumClient : IAsyncDisposable
     {
         _peers = new PeerList(Claim.Client, peers, initialLeaders);
         _clock = clock;
-        _requests = new PeerRequests(clock, (peer, content) => _lines!.Send(peer, content));
-        _lines = new PeerLines(
-            _peers,
-            new ClusterKey(clusterKey),
-            clock,
-            new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
-            static () => false,
-            Hear,
-            static (_, _, _) => { },
-            client: true);
+        _requests = new PeerRequests(_peers, clock, (peer, content) => _connections!.Send(peer, content));
+        _connections = new PeerConnections(
+            _peers, new ClusterKey(clusterKey), clock, new QuorumReporter(NullLogger.Instance, clock), static () => false, Hear);
     }
 
     /// <summary>The seat as a majority knows it, and each change of it; looked at four times a second.</summary>
@@ -91,41 +84,52 @@ public sealed class QuorumClient : IAsyncDisposable
         LedgerQuery.Log(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _lines.DisposeAsync();
+    public ValueTask DisposeAsync() => _connections.DisposeAsync();
 
     private async Task<byte[]> ReadAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
     {
         var body = Bytes.Write(query.Write);
         byte[]? result = null;
         // Whoever leads answers; it has the others confirm that it does.
-        await _requests.AskAllAsync(_peers.All, election, Question.Read, body, Limit, (_, answer) =>
+        await _requests.AskAllAsync(election, Question.Read, body, Limit, (_, answer) =>
             (result = LedgerAnswer.Parse(answer)?.Result) is not null, cancellationToken);
         if (result is not null)
             return result;
         var known = new Dictionary<string, PeerKnowledge>(StringComparer.Ordinal);
         await MajorityAsync(election, Question.Knowledge, body, (peer, answer) => PeerKnowledge.Parse(answer) is { } told && known.TryAdd(peer, told), cancellationToken);
-        return PeerKnowledge.Certain(known)
-            ?? throw new StoreUnavailableException("quorum: nobody leads, and whether the last write is stored by a majority is not known until somebody does");
+        return PeerKnowledge.Certain(known) ?? throw new StoreUnavailableException(PeerKnowledge.Uncertain);
     }
 
     private async Task MajorityAsync(
         string election, Question question, byte[] body, Func<string, byte[], bool> take, CancellationToken cancellationToken)
     {
-        var reached = new HashSet<string>(StringComparer.Ordinal);
-        await _requests.AskAllAsync(_peers.All, election, question, body, Limit, (peer, answer) =>
-        {
-            if (take(peer, answer))
-                reached.Add(peer);
-            return HasMajority();
-        }, cancellationToken);
-        if (!HasMajority())
-        {
-            throw new StoreUnavailableException(
-                $"quorum: no majority: {_peers.Initial.Count(reached.Contains)} of {_peers.Initial.Count} peers reachable");
-        }
-
-        bool HasMajority() => _peers.Initial.Count(reached.Contains) > _peers.Initial.Count / 2;
+        var count = new Headcount(_peers.Self, await VotersAsync(election, cancellationToken));
+        await _requests.AskMajorityAsync(election, question, body, Limit, count, take, cancellationToken);
+        if (!count.IsMajority)
+            throw new StoreUnavailableException(count.NoMajority);
     }
 
-    private void Hear(Line line, ReadOnlyMemory<byte> content) => _requests.Hear(line.Peer, content);
+    /// <summary>Who may vote. Peers may have been made eligible since the start: the list only grows, so the longest that is told counts.</summary>
+    private async Task<IReadOnlyCollection<string>> VotersAsync(string election, CancellationToken cancellationToken)
+    {
+        if (_peers.Initial.Count == _peers.All.Count)
+            return _peers.All;
+        var count = new Headcount(_peers.Self, _peers.Initial);
+        var nothing = Bytes.Write(new LedgerQuery(IsLog: true, string.Empty).Write);
+        await _requests.AskMajorityAsync(election, Question.Knowledge, nothing, Limit, count, (_, answer) =>
+        {
+            if (PeerKnowledge.Parse(answer) is not { } told)
+                return false;
+            if (told.Eligible.Count > count.Voters.Count)
+                count.Voters = told.Eligible;
+            return true;
+        }, cancellationToken);
+        return count.IsMajority ? count.Voters : throw new StoreUnavailableException(count.NoMajority);
+    }
+
+    private void Hear(Connection connection, ReadOnlyMemory<byte> content)
+    {
+        if (PeerMessage.Parse(content, connection.Peer, _peers.Self) is PeerMessage.Answered answered)
+            _requests.Hear(connection.Peer, answered);
+    }
 }

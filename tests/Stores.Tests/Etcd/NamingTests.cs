@@ -11,11 +11,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task A_release_begins_the_term_of_who_stands_right_behind_in_one_write()
     {
-        var leading = Store();
-        var held = await Acquire(leading, Stand("leader", priority: 5));
-        var waiting = Campaign(Store(), Stand("next"));
-        await UntilInLine(2);
-        await UntilKnownAsync(leading, 1);
+        var (leading, held, waiting) = await LeadBeforeAsync(Store(), Stand("next"), priority: 5);
         var before = (await LookAsync()).Revision;
         await leading.ReleaseAsync(held.Term, Ending);
         var grant = await waiting.WaitAsync(Bound);
@@ -50,8 +46,8 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     {
         var leading = Store();
         var held = await Acquire(leading, Stand("leader"));
-        await using var line = new TcpProxy(Server.Port);
-        var store = Store($"http://127.0.0.1:{line.Port}");
+        await using var proxy = new TcpProxy(Server.Port);
+        var store = Store($"http://127.0.0.1:{proxy.Port}");
         var watches = new TaskCompletionSource();
         var told = SightedAsync(store, s =>
         {
@@ -64,12 +60,12 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         await UntilInLine(2);
         await UntilKnownAsync(leading, 1);
         // It hears of its term, and cannot ask whether it is true.
-        line.ToServer.Hold();
+        proxy.ToServer.Hold();
         await leading.ReleaseAsync(held.Term, Ending);
         await told.WaitAsync(Bound);
         Assert.False(leaving.IsCompleted);
         await leave.CancelAsync();
-        line.ToServer.Restore();
+        proxy.ToServer.Restore();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving.WaitAsync(Bound));
         await UntilInLine(0);
         Assert.True((await LookAsync()).Term is { Released: true, Holder.NodeId: "leaving" }, "it was named and did not give the term back");
@@ -108,11 +104,11 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     {
         var older = await PutAsync("older", TimeSpan.FromMinutes(1));
         var before = await PutAsync("before", TimeSpan.FromMinutes(1));
-        await using var line = await GrpcProxy.StartAsync(Server.ConnectionString);
-        var waiting = await CampaignBehindAsync(line, "next", 3);
+        await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString);
+        var waiting = await CampaignBehindAsync(proxy, "next", 3);
         var left = await LeaveAsync(before);
         // It was tried and refused by the time that the older one is watched; whoever takes it wrongly has it by then.
-        await Until(() => waiting.IsCompleted || line.Asked.Any(a => a.Method == "Watch" && WatchRequest.Parser.ParseFrom(a.Message).CreateRequest.Key.ToStringUtf8() == older.Key), "it waits behind the older one");
+        await Until(() => waiting.IsCompleted || proxy.Asked.Any(a => a.Method == "Watch" && WatchRequest.Parser.ParseFrom(a.Message).CreateRequest.Key.ToStringUtf8() == older.Key), "it waits behind the older one");
         Assert.Equal(left, (await LookAsync()).TermModified);
         await EtcdFacts.DeleteAsync(Admin, older.Key);
         Assert.Equal("next", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
@@ -148,13 +144,9 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task Who_has_seen_a_higher_token_than_the_one_it_is_given_takes_a_higher_one()
     {
-        var leading = Store();
-        var held = await Acquire(leading, Stand("leader"));
         var remembering = Stand("next");
         remembering.SawToken(FencingToken.Max / 2);
-        var waiting = Campaign(Store(), remembering);
-        await UntilInLine(2);
-        await UntilKnownAsync(leading, 1);
+        var (leading, held, waiting) = await LeadBeforeAsync(Store(), remembering);
         await leading.ReleaseAsync(held.Term, Ending);
         Assert.True((await waiting.WaitAsync(Bound)).Term.Token > FencingToken.Max / 2);
     }
@@ -174,11 +166,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         await EtcdFacts.DeleteAsync(Admin, key);
         await EtcdFacts.DeleteAsync(Admin, EtcdKeys.Term(Election));
 
-        var leading = Store();
-        var held = await Acquire(leading, Stand("leader"));
-        var waiting = Campaign(Store(), next);
-        await UntilInLine(2);
-        await UntilKnownAsync(leading, 1);
+        var (leading, held, waiting) = await LeadBeforeAsync(Store(), next);
         await leading.ReleaseAsync(held.Term, Ending);
         Assert.True((await waiting.WaitAsync(Bound)).AnchoredAt >= seen.EndsAt, "two may trust at one time");
     }
@@ -186,12 +174,8 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task The_last_words_of_who_named_a_successor_are_kept_and_nothing_else()
     {
-        var leading = Store();
-        var held = await Acquire(leading, Stand("leader"));
         var next = Store();
-        var waiting = Campaign(next, Stand("next"));
-        await UntilInLine(2);
-        await UntilKnownAsync(leading, 1);
+        var (leading, held, waiting) = await LeadBeforeAsync(next, Stand("next"));
         await leading.WriteAsync(held.Term, "job", "1", Ending);
         await leading.ReleaseAsync(held.Term, Ending);
         var grant = await waiting.WaitAsync(Bound);
@@ -203,6 +187,17 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         Assert.Equal([new("handover/end", "goodbye"), new("job", "3")], (await next.ReadAsync(Election, "", Ending)).OrderBy(v => v.Key));
     }
 
+    /// <summary>A leader that knows of one candidate behind it.</summary>
+    private async Task<(EtcdStore Leading, Grant Held, Task<Grant> Waiting)> LeadBeforeAsync(EtcdStore store, Candidacy next, int priority = 0)
+    {
+        var leading = Store();
+        var held = await Acquire(leading, Stand("leader", priority: priority));
+        var waiting = Campaign(store, next);
+        await UntilInLine(2);
+        await UntilKnownAsync(leading, 1);
+        return (leading, held, waiting);
+    }
+
     /// <summary>By a leader that has seen the line in a revision; else as it is now.</summary>
     private async Task<bool> NameAsync(TermRecord record, Place next, long? seenIn = null)
     {
@@ -212,9 +207,9 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     }
 
     /// <summary>A candidate behind whoever stands there, which is told of terms as well, as every candidate of the library is.</summary>
-    private async Task<Task<Grant>> CampaignBehindAsync(GrpcProxy line, string node, int inLine)
+    private async Task<Task<Grant>> CampaignBehindAsync(GrpcProxy proxy, string node, int inLine)
     {
-        var store = Store(line.Address);
+        var store = Store(proxy.Address);
         await SightedAsync(store, _ => true);
         var waiting = Campaign(store, Stand(node));
         await UntilInLine(inLine);
