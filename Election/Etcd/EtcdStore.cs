@@ -20,7 +20,7 @@ public sealed partial class EtcdStore : IElectionStore
     private readonly EtcdCalls _calls;
     private readonly Observations _observations;
     private readonly ConcurrentDictionary<string, SeatCache> _caches = new();
-    private readonly ConcurrentDictionary<Term, HeldSeat> _held = new();
+    private readonly HeldTerms<HeldSeat> _held = new();
     private readonly Lock _gate = new();
     private WatchStream? _terms;
 
@@ -63,25 +63,20 @@ public sealed partial class EtcdStore : IElectionStore
     {
         ArgumentNullException.ThrowIfNull(candidacy);
         // A term that ended in silence was neither renewed to its loss nor released: nothing else ends its watch.
-        foreach (var old in _held.Keys.Where(t => t.Election == candidacy.Election && t.Candidate == candidacy.Id))
-        {
-            if (_held.TryRemove(old, out var ended))
-                ended.Dispose();
-        }
-
+        _held.RemoveAny(candidacy.Election, candidacy.Id)?.Dispose();
         var place = new EtcdPlaceInLine(_calls, _clock, CacheOf(candidacy.Election), candidacy);
         var grant = await LeaseWaiter.AcquireAsync(place, _clock, cancellationToken);
-        _held[grant.Term] = place.Seat!;
+        _held.Add(grant.Term, place.Seat!)?.Dispose();
         return grant;
     }
 
     /// <inheritdoc/>
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
-        if (!_held.TryGetValue(term, out var seat))
+        if (_held.Of(term) is not { } seat)
             return RenewAnswer.Lost;
         var answer = await seat.RenewAsync(leaseDuration, cancellationToken);
-        if (answer == RenewAnswer.Lost && _held.TryRemove(term, out _))
+        if (answer == RenewAnswer.Lost && _held.Remove(term) is not null)
             _ = seat.AbandonAsync();
         return answer;
     }
@@ -89,7 +84,7 @@ public sealed partial class EtcdStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
-        if (_held.TryRemove(term, out var seat))
+        if (_held.Remove(term) is { } seat)
         {
             await seat.ReleaseAsync(cancellationToken);
             return;
@@ -108,7 +103,7 @@ public sealed partial class EtcdStore : IElectionStore
     /// <summary>Closes the connections to the server; seats that are still held end with their leases.</summary>
     public ValueTask DisposeAsync()
     {
-        foreach (var seat in _held.Values)
+        foreach (var seat in _held.All)
             seat.Dispose();
         lock (_gate)
             _terms?.Dispose();
@@ -117,7 +112,7 @@ public sealed partial class EtcdStore : IElectionStore
     }
 
     /// <summary>How many a leader of this process knows behind it; -1 where nobody leads.</summary>
-    internal int KnownBehind(string election) => _held.Values.FirstOrDefault(s => s.Term.Election == election)?.KnownBehind ?? -1;
+    internal int KnownBehind(string election) => _held.All.FirstOrDefault(s => s.Term.Election == election)?.KnownBehind ?? -1;
 
     private SeatCache CacheOf(string election) => _caches.GetOrAdd(election, static (_, clock) => new SeatCache(clock), _clock);
 

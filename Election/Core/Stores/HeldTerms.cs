@@ -14,9 +14,9 @@ internal sealed class HeldTerms<TSeat>
     /// <summary>Answers the seat of the candidate's term before, if that was never given back: its work outlived it.</summary>
     public TSeat? Add(Term term, TSeat seat)
     {
-        _held.TryRemove(KeyOf(term), out var before);
+        var before = RemoveAny(term.Election, term.Candidate);
         _held[KeyOf(term)] = (term.Token, seat);
-        return before.Seat;
+        return before;
     }
 
     /// <summary>Null unless this very term is held.</summary>
@@ -24,6 +24,9 @@ internal sealed class HeldTerms<TSeat>
 
     /// <summary>Answers its seat, to one caller alone; null unless this very term was held.</summary>
     public TSeat? Remove(Term term) => Of(term) is { } seat && _held.TryRemove(KeyValuePair.Create(KeyOf(term), (term.Token, seat))) ? seat : null;
+
+    /// <summary>The same for whichever term the candidate holds.</summary>
+    public TSeat? RemoveAny(string election, CandidateId id) => _held.TryRemove((election, id), out var held) ? held.Seat : null;
 
     private static (string, CandidateId) KeyOf(Term term) => (term.Election, term.Candidate);
 }
