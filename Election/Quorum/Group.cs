@@ -23,7 +23,7 @@ internal sealed partial class Group : IAsyncDisposable
     private const int EntriesPerSnapshot = 1000;
     private const int SizePerSnapshot = 1024 * 1024;
 
-    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
 
     private readonly string _election;
@@ -66,7 +66,7 @@ internal sealed partial class Group : IAsyncDisposable
         _eligible = peers.Initial;
         _origin = clock.GetTimestamp();
         _wake = new Wake(clock, Slice);
-        _observers = new FanOut<Sighting>(Observations.Kept, election, reporter.SightingDropped);
+        _observers = new FanOut<Sighting>(Observations.Kept, () => reporter.SightingDropped(election));
         _candidacies = new Candidacies(clock);
         _running = Apart.Start(RunAsync);
     }

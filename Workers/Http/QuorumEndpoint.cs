@@ -5,8 +5,11 @@ namespace AspireElection.Workers.Http;
 /// <summary>Where other peers of the quorum store reach this one.</summary>
 internal static class QuorumEndpoint
 {
-    /// <summary>A way on which packets are lost without a word is given up after two of them.</summary>
-    private static readonly TimeSpan Probe = TimeSpan.FromSeconds(2);
+    /// <summary>
+    /// Only clears away the connections of those who are gone without a word. Who dialled probes far more often, and dials again. A socket
+    /// wakes the process four times in each such period.
+    /// </summary>
+    private static readonly TimeSpan Probe = TimeSpan.FromSeconds(20);
 
     public static void MapQuorum(this WebApplication app)
     {
