@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using AspireElection.Stores;
 
 namespace AspireElection.History;
 
@@ -27,19 +28,8 @@ internal sealed record HandOverNote(long Term, string Node, string Reason, DateT
 
     public string ToJson() => JsonSerializer.Serialize(this, HandOverNoteJson.Default.HandOverNote);
 
-    /// <summary>Null for what is none.</summary>
-    public static HandOverNote? FromJson(string json)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(json, HandOverNoteJson.Default.HandOverNote);
-        }
-        catch (JsonException)
-        {
-            // A damaged one costs a reason, not the history.
-            return null;
-        }
-    }
+    /// <summary>Null for what is none: a damaged one costs a reason, not the history.</summary>
+    public static HandOverNote? FromJson(string json) => ForeignJson.Parse(json, HandOverNoteJson.Default.HandOverNote);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

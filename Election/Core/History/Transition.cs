@@ -87,23 +87,16 @@ public sealed record Transition
     /// <summary>Null for what is no transition: one damaged entry must not hide the others.</summary>
     internal static Transition? FromJson(string json)
     {
-        try
-        {
-            // What is declared without null may still hold some in a list.
-            if (JsonSerializer.Deserialize(json, TransitionJson.Default.Transition) is not { } read || read.Steps.Any(s => s is null))
-                return null;
-            return read with
-            {
-                Node = ForeignText.Line(read.Node),
-                PreviousNode = ForeignText.Line(read.PreviousNode),
-                Reason = ForeignText.Line(read.Reason),
-                Steps = [.. read.Steps.Take(MostSteps).Select(s => s with { Name = ForeignText.Line(s.Name) })],
-            };
-        }
-        catch (JsonException)
-        {
+        // What is declared without null may still hold some in a list.
+        if (ForeignJson.Parse(json, TransitionJson.Default.Transition) is not { } read || read.Steps.Any(s => s is null))
             return null;
-        }
+        return read with
+        {
+            Node = ForeignText.Line(read.Node),
+            PreviousNode = ForeignText.Line(read.PreviousNode),
+            Reason = ForeignText.Line(read.Reason),
+            Steps = [.. read.Steps.Take(MostSteps).Select(s => s with { Name = ForeignText.Line(s.Name) })],
+        };
     }
 }
 

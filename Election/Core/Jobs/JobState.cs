@@ -108,25 +108,18 @@ public sealed record JobState
     /// </summary>
     internal static JobState? FromJson(string json)
     {
-        try
-        {
-            return JsonSerializer.Deserialize(json, JobStateJson.Default.JobState) is { } read
-                ? read with
-                {
-                    Schedule = ForeignText.Line(read.Schedule),
-                    State = ForeignText.Line(read.State),
-                    LastNode = ForeignText.Line(read.LastNode),
-                    LastError = ForeignText.Lines(read.LastError, LongestError),
-                    DurationsMs = [.. read.DurationsMs.TakeLast(DurationsKept)],
-                    LastRun = Reasonable(read.LastRun),
-                    NextRun = Reasonable(read.NextRun),
-                }
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        return ForeignJson.Parse(json, JobStateJson.Default.JobState) is { } read
+            ? read with
+            {
+                Schedule = ForeignText.Line(read.Schedule),
+                State = ForeignText.Line(read.State),
+                LastNode = ForeignText.Line(read.LastNode),
+                LastError = ForeignText.Lines(read.LastError, LongestError),
+                DurationsMs = [.. read.DurationsMs.TakeLast(DurationsKept)],
+                LastRun = Reasonable(read.LastRun),
+                NextRun = Reasonable(read.NextRun),
+            }
+            : null;
     }
 }
 

@@ -43,23 +43,16 @@ public sealed record PastRun
     /// <summary>None for what cannot be read: at worst a job runs again.</summary>
     internal static IReadOnlyList<PastRun> FromJson(string? json)
     {
-        try
-        {
-            var runs = json is null ? null : JsonSerializer.Deserialize(json, PastRunsJson.Default.IReadOnlyListPastRun);
-            return
-            [
-                .. (runs ?? []).TakeLast(Kept).Where(r => r is { Node: not null, Outcome: not null }).Select(r => r with
-                {
-                    Node = ForeignText.Line(r.Node),
-                    Outcome = ForeignText.Line(r.Outcome),
-                    Error = ForeignText.Line(r.Error, LongestError),
-                }),
-            ];
-        }
-        catch (JsonException)
-        {
-            return [];
-        }
+        var runs = json is null ? null : ForeignJson.Parse(json, PastRunsJson.Default.IReadOnlyListPastRun);
+        return
+        [
+            .. (runs ?? []).TakeLast(Kept).Where(r => r is { Node: not null, Outcome: not null }).Select(r => r with
+            {
+                Node = ForeignText.Line(r.Node),
+                Outcome = ForeignText.Line(r.Outcome),
+                Error = ForeignText.Line(r.Error, LongestError),
+            }),
+        ];
     }
 }
 

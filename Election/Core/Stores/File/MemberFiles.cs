@@ -92,18 +92,9 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
 
     private sealed record MemberFile(DateTime Written, long Length, bool WasOld, string Text, Member? Member);
 
-    private static Member? Parse(string? text)
-    {
-        try
-        {
-            return text is not null && JsonSerializer.Deserialize(text, FileJson.Default.Member) is { Id: { NodeId: not null, Incarnation: not null } } member ? member : null;
-        }
-        catch (JsonException)
-        {
-            // Damaged by a crash of the host: its owner writes it anew, or it is removed as stale.
-            return null;
-        }
-    }
+    /// <summary>Null for what a crash of the host has damaged: its owner writes it anew, or it is removed as stale.</summary>
+    private static Member? Parse(string? text) =>
+        text is not null && ForeignJson.Parse(text, FileJson.Default.Member) is { Id: { NodeId: not null, Incarnation: not null } } member ? member : null;
 
     private string FileOf(CandidateId id) => Path.Combine(
         path, $"{StoreFolder.NameOf(id.NodeId)}~{StoreFolder.Digest(id.Incarnation, 16)}{Extension}");
