@@ -26,7 +26,7 @@ internal sealed class IdleFollowers : IPart
             Names.Postgres => (await run.Servers.PostgresAsync()).Port,
             _ => (await run.Servers.KubernetesAsync()).Port,
         };
-        await using var line = new CountingLine(port);
+        await using var line = new CountingProxy(port);
         // The password may hold the same digits.
         var counted = elector.Store == Names.Kubernetes ? run.Servers.Kubeconfig(line.Port) : elector.Connection
             .Replace($"127.0.0.1:{port}", $"127.0.0.1:{line.Port}", StringComparison.Ordinal)

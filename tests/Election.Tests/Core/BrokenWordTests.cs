@@ -8,7 +8,7 @@ namespace AspireElection.Tests.Core;
 public sealed class BrokenWordTests
 {
     [Fact]
-    public void With_its_line_up_a_leader_stops_within_50_ms_of_another_term() => SimulatedWorld.Run(async world =>
+    public void With_its_connection_up_a_leader_stops_within_50_ms_of_another_term() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         LossReason? reason = null;

@@ -12,7 +12,7 @@ internal static class Bounds
     /// <summary>What clients take to notice that a server is there again, and to connect.</summary>
     public static readonly TimeSpan Reconnect = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long two may lead when the server ends the leader's session and its line is up.</summary>
+    /// <summary>How long two may lead when the server ends the leader's session and its connection is up.</summary>
     public static readonly TimeSpan SessionEnded = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Two candidates ahead that do not take their turn: each costs the grace of a quarter of a second at most.</summary>

@@ -51,7 +51,7 @@ public sealed class FaultsOnRedis(StoreCluster clusters, ITestOutputHelper outpu
 [Collection(FaultLanes.Third)]
 public sealed class FaultsOnConnectedRedis(StoreCluster clusters, ITestOutputHelper output) : FaultTests(Ground.Connected, clusters, output)
 {
-    private static readonly string[] s_hardest = ["leader killed", "line of the leader reset", "leader's line half-open, the server forgot it"];
+    private static readonly string[] s_hardest = ["leader killed", "leader's connection reset", "leader's connection half-open, the server forgot it"];
 
     public static TheoryData<string> Hardest => [.. s_hardest];
 

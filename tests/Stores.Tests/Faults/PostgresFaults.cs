@@ -50,12 +50,12 @@ internal static class PostgresFaults
         await strike.NextTermAsync(strike.Leader.Process.Kill());
     }
 
-    /// <summary>The server does not hear of their end: their lines lose everything first.</summary>
+    /// <summary>The server does not hear of their end: their connections lose everything first.</summary>
     private static async Task WaitersDeadAsync(Strike strike)
     {
         foreach (var ahead in await AllButLastAsync(strike))
         {
-            ahead.Line.BlackHole();
+            ahead.Proxy.BlackHole();
             ahead.Process.Kill();
         }
 

@@ -11,8 +11,8 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
     public async Task An_idle_follower_sends_one_request_a_lease_and_a_leader_one_a_renewal()
     {
         var lease = TimeSpan.FromSeconds(2);
-        await using var ofLeader = new CountingLine(Server.Port);
-        await using var ofFollower = new CountingLine(Server.Port);
+        await using var ofLeader = new CountingProxy(Server.Port);
+        await using var ofFollower = new CountingProxy(Server.Port);
         await using var leader = Candidate("leader", lease, Store(ofLeader.Port));
         await leader.StartAsync();
         await leader.UntilLeadingAsync().WaitAsync(Bound);

@@ -15,14 +15,14 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     [Trait("Run", "all")]
     public async Task At_default_settings_an_idle_follower_does_one_round_trip_in_ten_seconds()
     {
-        await using var line = new CountingLine(Server.Port);
+        await using var proxy = new CountingProxy(Server.Port);
         await using var leader = new Candidate(Election, NewStore(), new ElectionOptions { NodeId = "leader" });
         await leader.UntilLeadingAsync().WaitAsync(Bound);
-        await using var follower = new Candidate(Election, NewStore(Through(line)), new ElectionOptions { NodeId = "follower" });
+        await using var follower = new Candidate(Election, NewStore(Through(proxy)), new ElectionOptions { NodeId = "follower" });
         await follower.StartAsync();
         await UntilElapsedAsync(TimeSpan.FromSeconds(25));
         Assert.Equal(("leader", Role.Follower), (follower.Leader?.NodeId, follower.Role));
-        var (before, beat, trips, asked) = (Clock.GetTimestamp(), await AskAsync<DateTime>(Beat, Election), line.Trips, line.Asked);
+        var (before, beat, trips, asked) = (Clock.GetTimestamp(), await AskAsync<DateTime>(Beat, Election), proxy.Trips, proxy.Asked);
         for (var second = 0; second < 60; second++)
         {
             await UntilElapsedAsync(TimeSpan.FromSeconds(1));
@@ -30,11 +30,11 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
             Assert.Equal(TimeSpan.Zero, follower.StoreOutage);
         }
 
-        var done = line.Trips - trips;
+        var done = proxy.Trips - trips;
         output.WriteLine($"{done} round trips in {Since(before).TotalSeconds:0.0} s");
         Assert.InRange(done, 5, 7);
         // Waits that begin anew: what a benchmark of hand-overs must not count.
-        Assert.Equal(asked, line.Asked);
+        Assert.Equal(asked, proxy.Asked);
         // It is seen to be alive, and sees that its leader is.
         Assert.InRange(await AskAsync<DateTime>(Beat, Election) - beat, TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(75));
         Assert.Equal(("leader", Role.Follower), (follower.Leader?.NodeId, follower.Role));

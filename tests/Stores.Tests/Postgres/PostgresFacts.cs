@@ -25,7 +25,7 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
     protected PostgresStore NewStore(string? connectionString = null, bool behindSessionPooler = false) =>
         Keep(new PostgresStore(connectionString ?? Server.ConnectionString, Clock) { BehindSessionPooler = behindSessionPooler });
 
-    internal string Through(TcpProxy line) => new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = line.Port }.ConnectionString;
+    internal string Through(TcpProxy proxy) => new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = proxy.Port }.ConnectionString;
 
     protected static async Task<RenewAnswer> Renew(IElectionStore store, Grant grant, TimeSpan? lease = null) =>
         await store.RenewAsync(grant.Term, lease ?? LongLease, CancellationToken.None).AsTask().WaitAsync(Bound);

@@ -49,10 +49,10 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_silent_session_is_ended_by_the_server_after_the_lease()
     {
-        var (lease, line) = (TimeSpan.FromSeconds(2), Keep(new TcpProxy(Server.Port)));
-        var grant = await Acquire(NewStore(Through(line)), Stand("node-1", lease));
+        var (lease, proxy) = (TimeSpan.FromSeconds(2), Keep(new TcpProxy(Server.Port)));
+        var grant = await Acquire(NewStore(Through(proxy)), Stand("node-1", lease));
         // Before its first renewal, and so that its process cannot give the seat back.
-        line.BlackHole();
+        proxy.BlackHole();
         await Acquire(NewStore(), Stand("node-2"));
         Assert.True(Since(grant.AnchoredAt) >= lease, "taken while its leader still trusted in it");
     }

@@ -72,7 +72,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         await two.StartAsync();
         await UntilWatchedAsync(held.Term.Token);
 
-        await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await LineAsync(held.Term.Token) ?? "");
+        await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await ConnectionIdAsync(held.Term.Token) ?? "");
 
         var next = await two.UntilLeadingAsync().WaitAsync(Bound);
         Assert.Equal(LossReason.Lost, held.EndedBecause);
@@ -89,7 +89,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
             var dead = await Acquire(store, Stand($"node-{node}", ends: true));
             var waiting = Campaign(store, Stand($"next-{node}", ends: true));
             await UntilWatchedAsync(dead.Term.Token);
-            await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await LineAsync(dead.Term.Token) ?? "");
+            await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await ConnectionIdAsync(dead.Term.Token) ?? "");
             if (node == 1)
                 await store.ReleaseAsync((await waiting.WaitAsync(Bound)).Term, Ending);
             else
@@ -112,8 +112,8 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     [Fact]
     public async Task Only_the_first_in_line_asks()
     {
-        await using var first = new CountingLine(Server.Port);
-        await using var second = new CountingLine(Server.Port);
+        await using var first = new CountingProxy(Server.Port);
+        await using var second = new CountingProxy(Server.Port);
         var held = await Acquire(await StoreAsync(), Stand("node-1", ends: true));
         _ = Campaign(await StoreAsync(Over(first)), Stand("node-2", ends: true));
         await UntilWaiting(1);
@@ -138,11 +138,11 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         await dead.CloseAsync();
         await Until(async () => await store.RenewAsync(held.Term, s_lease, Ending) == RenewAnswer.Renewed && await WaitingAsync() == 1, "the dead one is out of the line");
         await UntilWatchedAsync(held.Term.Token);
-        await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await LineAsync(held.Term.Token) ?? "");
+        await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await ConnectionIdAsync(held.Term.Token) ?? "");
         await waiting.WaitAsync(Bound);
     }
 
-    private string Over(CountingLine line) => Server.ConnectionString.Replace($":{Server.Port}", $":{line.Port}", StringComparison.Ordinal);
+    private string Over(CountingProxy proxy) => Server.ConnectionString.Replace($":{Server.Port}", $":{proxy.Port}", StringComparison.Ordinal);
 
     private static ElectionOptions Options(string node) =>
         new() { NodeId = node, LeaseDuration = s_lease, ReplacesDisconnectedAtOnce = true };
@@ -153,7 +153,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     /// <summary>The leader listens, and the first in line has seen it.</summary>
     private async Task UntilWatchedAsync(long token)
     {
-        await Until(async () => await LineAsync(token) is not null, "the leader listens");
+        await Until(async () => await ConnectionIdAsync(token) is not null, "the leader listens");
         await AsksAsync(2);
     }
 
@@ -170,7 +170,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     }
 
     /// <summary>The client id of the leader's own connection; null while it does not listen.</summary>
-    private async Task<string?> LineAsync(long token)
+    private async Task<string?> ConnectionIdAsync(long token)
     {
         var listening = (long)((RedisResult[])(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", RedisKeys.Leads($"election:0:{Election}:", token)))!)[1] > 0;
         var clients = (string)(await Admin.ExecuteAsync("CLIENT", "LIST", "TYPE", "pubsub"))!;

@@ -53,7 +53,7 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_waiter_whose_line_was_cut_stands_in_line_again()
+    public async Task A_waiter_whose_connection_was_cut_stands_in_line_again()
     {
         var leading = await StoreAsync();
         var held = await Acquire(leading, Stand("leader"));

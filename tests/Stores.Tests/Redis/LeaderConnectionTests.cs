@@ -3,7 +3,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A leader whose server is slow, hangs, or breaks its line.</summary>
+/// <summary>A leader whose server is slow, hangs, or breaks its connection.</summary>
 public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
@@ -23,19 +23,19 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
     }
 
     [Fact]
-    public async Task A_leader_renews_at_once_when_its_line_breaks_and_when_it_is_back()
+    public async Task A_leader_renews_at_once_when_its_connection_breaks_and_when_it_is_back()
     {
         var store = await StoreAsync();
         var doubts = 0;
         await Acquire(store, Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts)));
         Assert.Equal(0, doubts);
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-        // Two lines, for requests and for messages: a single doubt may come from the break alone.
+        // Two connections, for requests and for messages: a single doubt may come from the break alone.
         await Until(() => Volatile.Read(ref doubts) >= 2, "it doubts at the break and again at the return");
     }
 
     [Fact]
-    public async Task A_released_term_is_renewed_by_no_broken_line()
+    public async Task A_released_term_is_renewed_by_no_broken_connection()
     {
         var store = await StoreAsync();
         var doubts = 0;

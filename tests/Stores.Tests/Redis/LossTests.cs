@@ -3,7 +3,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A server that loses its data, its line or its time.</summary>
+/// <summary>A server that loses its data, its connection or its time.</summary>
 public sealed class LossTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
@@ -87,7 +87,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task An_observer_is_cut_off_with_its_line_and_may_observe_anew()
+    public async Task An_observer_is_cut_off_with_its_connection_and_may_observe_anew()
     {
         var store = await StoreAsync();
         var grant = await Acquire(await StoreAsync(), Stand("node-1"));

@@ -103,12 +103,12 @@ internal sealed class Cluster : IAsyncDisposable
             $"{fault}: led again after {after.TotalMilliseconds:0} ms; the bound is {within.TotalMilliseconds:0} ms, and {late.TotalMilliseconds:0} ms more for a machine that was late meanwhile"));
     }
 
-    /// <summary>Starts those again that were killed, continues the frozen, heals every line, and waits until all agree.</summary>
+    /// <summary>Starts those again that were killed, continues the frozen, heals every connection, and waits until all agree.</summary>
     public async Task<Node> RestoreAsync()
     {
         foreach (var node in _nodes)
         {
-            node.LineOrNone?.Heal();
+            node.ProxyOrNone?.Heal();
             if (node.Runs && node.Process.IsFrozen)
                 node.Process.Continue();
         }
@@ -174,8 +174,8 @@ internal sealed class Cluster : IAsyncDisposable
 
     private void Add(string nodeId, string label)
     {
-        var line = Ground.Server is { } server ? new TcpProxy(server.Port) : null;
-        _nodes.Add(new Node(nodeId, label, line, StartOf, Recording));
+        var proxy = Ground.Server is { } server ? new TcpProxy(server.Port) : null;
+        _nodes.Add(new Node(nodeId, label, proxy, StartOf, Recording));
     }
 
     private (ProcessStartInfo Info, string[] Variables) StartOf(Node node)
@@ -185,7 +185,7 @@ internal sealed class Cluster : IAsyncDisposable
             $"--lease-duration {Lease.TotalMilliseconds}ms {Ground.Flags}";
         return (
             Privileges.Start($"\"{program}\" {flags}"),
-            [.. Ground.Variables(node.LineOrNone?.Port ?? 0), $"ELECTION_ADMIN_TOKEN={Node.AdminToken}", $"{Variables.Owner}={Environment.ProcessId}", .. _variables]);
+            [.. Ground.Variables(node.ProxyOrNone?.Port ?? 0), $"ELECTION_ADMIN_TOKEN={Node.AdminToken}", $"{Variables.Owner}={Environment.ProcessId}", .. _variables]);
     }
 
     private Node? Agreed()

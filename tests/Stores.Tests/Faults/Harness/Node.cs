@@ -2,8 +2,8 @@ using System.Diagnostics;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A node through all its lives: how it is started, and the line to its server.</summary>
-internal sealed class Node(string nodeId, string label, TcpProxy? line, Func<Node, (ProcessStartInfo Info, string[] Variables)> start, Recording recording)
+/// <summary>A node through all its lives: how it is started, and the proxy before its server.</summary>
+internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<Node, (ProcessStartInfo Info, string[] Variables)> start, Recording recording)
     : IAsyncDisposable
 {
     public const string AdminToken = "admin-token-of-the-faults";
@@ -17,9 +17,9 @@ internal sealed class Node(string nodeId, string label, TcpProxy? line, Func<Nod
     public string Label => label;
 
     /// <summary>Null where the store is no server.</summary>
-    public TcpProxy Line => line ?? throw new InvalidOperationException("This store is reached over no line.");
+    public TcpProxy Proxy => proxy ?? throw new InvalidOperationException("This store is reached over no proxy.");
 
-    public TcpProxy? LineOrNone => line;
+    public TcpProxy? ProxyOrNone => proxy;
 
     public NodeProcess Process => _process ?? throw new InvalidOperationException($"{nodeId} was not started.");
 
@@ -51,7 +51,7 @@ internal sealed class Node(string nodeId, string label, TcpProxy? line, Func<Nod
     {
         if (_process is not null)
             await _process.DisposeAsync();
-        if (line is not null)
-            await line.DisposeAsync();
+        if (proxy is not null)
+            await proxy.DisposeAsync();
     }
 }

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// The line between a node and its server, in the hands of a test. It forwards bytes until it is told to hold them
+/// The connections between a node and its server, in the hands of a test. It forwards bytes until it is told to hold them
 /// back, to lose them, to break connections or to accept none. Each node has one of its own.
 /// </summary>
 internal class TcpProxy : IAsyncDisposable

@@ -73,12 +73,12 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
     [Fact]
     public async Task Who_waits_when_the_server_goes_away_is_told()
     {
-        var line = NewLine();
-        var (one, two) = (NewStore(), NewStore(Through(line)));
+        var proxy = NewProxy();
+        var (one, two) = (NewStore(), NewStore(Through(proxy)));
         await Acquire(one, Stand("node-1"));
         var waiting = Acquire(two, Stand("node-2"));
         await UntilRegistered([Election]);
-        line.Refuse();
+        proxy.Refuse();
         await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
     }
 

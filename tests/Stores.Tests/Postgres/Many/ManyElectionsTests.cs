@@ -42,22 +42,22 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
     [Fact]
     public async Task Five_hundred_elections_go_from_one_process_to_another_on_few_connections_and_never_have_two_leaders()
     {
-        var (lineOfOne, lineOfTwo, elections) = (NewLine(), NewLine(), Elections(Count));
+        var (proxyOfOne, proxyOfTwo, elections) = (NewProxy(), NewProxy(), Elections(Count));
         var begun = Clock.GetTimestamp();
-        var one = Start(NewStore(Of(Through(lineOfOne))), elections, "node-1");
+        var one = Start(NewStore(Of(Through(proxyOfOne))), elections, "node-1");
         await UntilAllLead(one);
         output.WriteLine($"{Count} elections of one process led after {Since(begun).TotalMilliseconds:0} ms");
-        var two = Start(NewStore(Of(Through(lineOfTwo))), elections, "node-2");
+        var two = Start(NewStore(Of(Through(proxyOfTwo))), elections, "node-2");
         await UntilAllWaitedFor();
 
         using var ending = new CancellationTokenSource();
         var looking = Task.Factory.StartNew(
             () => Look(one, two, ending.Token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         var frozen = Clock.GetTimestamp();
-        lineOfOne.BlackHole();
+        proxyOfOne.BlackHole();
         await UntilAllLead(two);
         Print("of a frozen process", frozen);
-        lineOfOne.Heal();
+        proxyOfOne.Heal();
         await UntilAllWaitedFor();
         await ending.CancelAsync();
         var (looks, both) = await looking;
@@ -66,7 +66,7 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
 
         // A killed process leads no more, whatever its objects say that live on in this test.
         var killed = Clock.GetTimestamp();
-        lineOfTwo.Refuse();
+        proxyOfTwo.Refuse();
         await UntilAllLead(one);
         Print("of a killed process", killed);
         Assert.True(_led.Values.All(at => at < killed + Lease.ToTicksOf(Clock)), "a lease was waited for");

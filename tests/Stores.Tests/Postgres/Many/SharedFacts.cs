@@ -12,7 +12,7 @@ public abstract class SharedFacts(PostgresServer server) : PostgresFacts(server)
     protected ConcurrentDictionary<string, long> Doubted { get; } = new();
 
     /// <summary>Stands for the process of a store, as the server sees it, where all connections of the store go through it.</summary>
-    internal TcpProxy NewLine() => Keep(new TcpProxy(Server.Port));
+    internal TcpProxy NewProxy() => Keep(new TcpProxy(Server.Port));
 
     protected string[] Elections(int count) => [.. Enumerable.Range(0, count).Select(n => $"{Election}-{n}")];
 

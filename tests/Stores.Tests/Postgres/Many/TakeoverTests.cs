@@ -28,7 +28,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     [Fact]
     public async Task Seats_of_a_killed_process_are_taken_over_at_once_by_the_first_in_rank()
     {
-        var process = NewLine();
+        var process = NewProxy();
         var (one, two, three, elections) = (NewStore(Through(process)), NewStore(), NewStore(), Elections(50));
         await AcquireAll(one, elections, "node-1");
         var later = AcquireAll(three, elections, "node-3");
@@ -48,7 +48,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     public async Task Seats_of_a_frozen_process_are_taken_over_after_the_lease_and_not_sooner()
     {
         var lease = TimeSpan.FromSeconds(2);
-        var process = NewLine();
+        var process = NewProxy();
         var (one, two, elections) = (NewStore(Through(process)), NewStore(), Elections(20));
         var grants = await AcquireAll(one, elections, "node-1", lease);
         var next = AcquireAll(two, elections, "node-2", lease);
@@ -108,15 +108,15 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     [Trait("Run", "all")]
     public async Task Five_thousand_seats_of_a_killed_process_are_taken_over()
     {
-        var line = NewLine();
-        var (one, two, elections) = (NewStore(Through(line)), NewStore(), Elections(5000));
+        var proxy = NewProxy();
+        var (one, two, elections) = (NewStore(Through(proxy)), NewStore(), Elections(5000));
         var begun = Clock.GetTimestamp();
         Print(begun, await AcquireAll(one, elections, "node-1"));
         var next = AcquireAll(two, elections, "node-2");
         await UntilRegistered(elections);
         await UntilWatched(elections);
         var before = Clock.GetTimestamp();
-        line.Refuse();
+        proxy.Refuse();
         Print(before, await next);
         Assert.All((await RenewAll(two, await next)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
         begun = Clock.GetTimestamp();

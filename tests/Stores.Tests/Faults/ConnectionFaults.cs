@@ -2,17 +2,17 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>What happens to the lines between nodes and their server.</summary>
-internal static class LineFaults
+/// <summary>What happens to the connections between nodes and their server.</summary>
+internal static class ConnectionFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("line of the leader reset", Fault.Servers, (_, lease) => Bounds.OneLease(lease), ResetAsync) { Weight = 3 },
+        new("leader's connection reset", Fault.Servers, (_, lease) => Bounds.OneLease(lease), ResetAsync) { Weight = 3 },
         new("leader cut off", Fault.Servers, (_, lease) => Bounds.OneLease(lease), LeaderCutAsync),
         new("all followers cut off", Fault.Servers, (_, lease) => Bounds.OneLease(lease), FollowersCutAsync),
         new("everyone cut off", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), EveryoneCutAsync),
-        new("leader's line half-open, the server forgot it", Fault.Servers, (_, lease) => Bounds.OneLease(lease), NodeHalfOpenAsync),
-        new("leader's line half-open, the leader forgot it", Fault.Servers, (_, lease) => Bounds.OneLease(lease), ServerHalfOpenAsync),
+        new("leader's connection half-open, the server forgot it", Fault.Servers, (_, lease) => Bounds.OneLease(lease), NodeHalfOpenAsync),
+        new("leader's connection half-open, the leader forgot it", Fault.Servers, (_, lease) => Bounds.OneLease(lease), ServerHalfOpenAsync),
         new("server slower than the renew period", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), SlowAsync),
         new("reply of an acquire lost", Fault.Servers, (_, lease) => Bounds.OneLease(lease) + lease, AcquireReplyLostAsync) { EndsLeader = true },
     ];
@@ -23,28 +23,28 @@ internal static class LineFaults
         // PostgreSQL notices a moment before its client does; Redis keeps the seat.
         if (strike.Cluster.Ground.Store == "postgres")
             strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded);
-        strike.Leader.Line.Cut();
+        strike.Leader.Proxy.Cut();
         await strike.SomebodyAsync(at + TimeSpan.FromMilliseconds(50));
     }
 
     private static async Task LeaderCutAsync(Strike strike)
     {
         var at = await strike.RandomPhaseAsync();
-        strike.Leader.Line.BlackHole();
+        strike.Leader.Proxy.BlackHole();
         await strike.NextTermAsync(at);
         await Strike.WaitUntilAsync(at + strike.Lease * 3);
         strike.NobodyLongerThanTrust(at);
-        strike.Leader.Line.Heal();
+        strike.Leader.Proxy.Heal();
     }
 
     private static async Task FollowersCutAsync(Strike strike)
     {
         foreach (var follower in strike.Followers)
-            follower.Line.BlackHole();
+            follower.Proxy.BlackHole();
         await Strike.WaitAsync(strike.Lease * 3);
         await strike.SameTermAsync();
         foreach (var follower in strike.Followers)
-            follower.Line.Heal();
+            follower.Proxy.Heal();
         await strike.Cluster.SettledAsync();
         await strike.SameTermAsync();
     }
@@ -53,12 +53,12 @@ internal static class LineFaults
     {
         var at = await strike.RandomPhaseAsync();
         foreach (var node in strike.Cluster.Nodes)
-            node.Line.BlackHole();
+            node.Proxy.BlackHole();
         await Strike.WaitAsync(strike.Lease * 3);
         strike.NobodyLongerThanTrust(at);
         var healed = RunClock.Now;
         foreach (var node in strike.Cluster.Nodes)
-            node.Line.Heal();
+            node.Proxy.Heal();
         await strike.NextTermAsync(healed);
     }
 
@@ -68,14 +68,14 @@ internal static class LineFaults
         // The server is told that the leader's connection has closed, and the leader is not.
         if (strike.Cluster.Ground.EndsWithConnection)
             strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.Trust);
-        strike.Leader.Line.LeaveNodeHalfOpen();
+        strike.Leader.Proxy.LeaveNodeHalfOpen();
         await strike.SomebodyAsync(at + strike.Trust);
     }
 
     private static async Task ServerHalfOpenAsync(Strike strike)
     {
         var at = await strike.RandomPhaseAsync();
-        strike.Leader.Line.LeaveServerHalfOpen();
+        strike.Leader.Proxy.LeaveServerHalfOpen();
         await strike.SomebodyAsync(at + TimeSpan.FromMilliseconds(50));
     }
 
@@ -83,17 +83,17 @@ internal static class LineFaults
     {
         var delay = strike.Lease / 4;
         foreach (var node in strike.Cluster.Nodes)
-            (node.Line.ToServer.Delay, node.Line.ToNode.Delay) = (delay, delay);
+            (node.Proxy.ToServer.Delay, node.Proxy.ToNode.Delay) = (delay, delay);
         var at = RunClock.Now;
         await Strike.WaitAsync(strike.Lease * 4);
         strike.NobodyLongerThanTrust(at);
         var healed = RunClock.Now;
         foreach (var node in strike.Cluster.Nodes)
-            node.Line.Heal();
+            node.Proxy.Heal();
         await strike.SomebodyAsync(healed);
     }
 
-    /// <summary>A follower that hears nothing any more is granted the seat of a dead leader, and its line breaks before it is told.</summary>
+    /// <summary>A follower that hears nothing any more is granted the seat of a dead leader, and its connection breaks before it is told.</summary>
     private static async Task AcquireReplyLostAsync(Strike strike)
     {
         var deaf = strike.Followers[strike.Random.Next(strike.Followers.Count)];
@@ -106,7 +106,7 @@ internal static class LineFaults
             // Of a leader that is gone it would give the seat back at once.
             strike.Leader.Process.Freeze();
             await redis.UntilSeatEndsSoonAsync(strike.Lease * 2);
-            deaf.Line.ToNode.Lose();
+            deaf.Proxy.ToNode.Lose();
             strike.Leader.Process.Kill();
             // A node whose client loses another answer first may connect anew, in vain, and never ask.
             if (!await redis.GetsSeatAsync(deaf.NodeId, strike.Lease * 3))
@@ -118,13 +118,13 @@ internal static class LineFaults
         else
         {
             // The server grants it the lock while it hears nothing, and takes it back by itself.
-            deaf.Line.ToNode.Lose();
+            deaf.Proxy.ToNode.Lose();
             strike.Leader.Process.Kill();
             await Strike.WaitAsync(Bounds.OneLease(strike.Lease) + strike.Lease / 2);
         }
 
         var healed = RunClock.Now;
-        deaf.Line.Heal();
+        deaf.Proxy.Heal();
         await strike.NextTermAsync(healed);
     }
 }

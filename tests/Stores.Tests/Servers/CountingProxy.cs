@@ -5,10 +5,10 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Stores.Tests.Servers;
 
 /// <summary>
-/// A line to a server that counts round trips, which are requests that follow an answer and the first of each connection, and how
+/// A proxy that counts round trips, which are requests that follow an answer and the first of each connection, and how
 /// often something was asked.
 /// </summary>
-internal sealed class CountingLine : TcpProxy
+internal sealed class CountingProxy : TcpProxy
 {
     /// <summary>What is looked for is asked at the beginning.</summary>
     private const int MostSent = 1024 * 1024;
@@ -20,7 +20,7 @@ internal sealed class CountingLine : TcpProxy
     private int _asked;
     private int _waitedAgain;
 
-    public CountingLine(int target)
+    public CountingProxy(int target)
         : base(target)
     {
         ToServer.Passes = (connection, text) => Asks(_talks.GetOrAdd(connection, _ => new Talk()), text);
