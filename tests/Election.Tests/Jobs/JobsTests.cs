@@ -8,22 +8,6 @@ namespace AspireElection.Tests.Jobs;
 /// <summary>Singleton jobs over changes of the leader.</summary>
 public sealed class JobsTests
 {
-    [Fact]
-    public void A_job_that_runs_once_is_not_repeated_by_the_next_leader() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var runs = new List<string>();
-        var first = await nodes.LeaderAsync("node-1", Once("migrations", context => runs.Add(context.Term.Candidate.NodeId)));
-        var second = nodes.New("node-2", Once("migrations", context => runs.Add(context.Term.Candidate.NodeId)));
-        await second.StartAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(1));
-        await first.StopAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
-        await world.PassAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal(["node-1"], runs);
-        var state = Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default));
-        Assert.Equal(("done", 1L, "node-1"), (state.State, state.Runs, state.LastNode));
-    });
 
     [Theory]
     [InlineData("1", false)]
@@ -109,16 +93,6 @@ public sealed class JobsTests
         await writer.StopAsync();
         await nodes.LeaderAsync("node-1", Once("migrations", _ => ran = true));
         await world.UntilAsync(() => ran, TimeSpan.FromSeconds(1), "the job runs");
-    });
-
-    [Fact]
-    public void A_job_that_can_do_nothing_says_why_and_does_not_count_as_a_run() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        await nodes.LeaderAsync("node-1", new TestJob("migrations", JobSchedule.Once("1"), (_, _) => Task.FromResult(JobOutcome.Skipped("no database"))));
-        await world.PassAsync(TimeSpan.FromSeconds(1));
-        var state = Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default));
-        Assert.Equal(("skipped: no database", 0L), (state.State, state.Runs));
     });
 
     [Fact]

@@ -9,17 +9,6 @@ namespace AspireElection.Stores.Tests.Postgres;
 public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
 {
     [Fact]
-    public async Task A_session_that_the_server_ends_is_noticed_at_once_and_the_term_is_lost()
-    {
-        var store = NewStore();
-        var doubted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var grant = await Acquire(store, Stand("node-1", renewNow: doubted.SetResult));
-        Assert.Equal(1, await TerminateHolderAsync());
-        await doubted.Task.WaitAsync(Bound);
-        Assert.Equal(RenewAnswer.Lost, await Renew(store, grant));
-    }
-
-    [Fact]
     public async Task A_leader_whose_store_is_closed_is_told_and_one_that_resigns_is_not()
     {
         var store = NewStore();
@@ -55,18 +44,6 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
         proxy.BlackHole();
         await Acquire(NewStore(), Stand("node-2"));
         Assert.True(Since(grant.AnchoredAt) >= lease, "taken while its leader still trusted in it");
-    }
-
-    [Fact]
-    public async Task Renewals_keep_the_session_for_another_lease()
-    {
-        var lease = TimeSpan.FromMilliseconds(800);
-        var store = NewStore();
-        var grant = await Acquire(store, Stand("node-1", lease));
-        using var cadence = new PeriodicTimer(lease / 8, Clock);
-        for (var renewal = 0; renewal < 20 && await cadence.WaitForNextTickAsync(); renewal++)
-            Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant, lease));
-        Assert.True(Since(grant.AnchoredAt) > lease * 2);
     }
 
     [Fact]

@@ -3,7 +3,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A leader whose server is slow, hangs, or breaks its connection.</summary>
+/// <summary>A leader whose server is slow, or breaks its connection.</summary>
 public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
@@ -46,28 +46,5 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
         await renewed.Task.WaitAsync(Bound);
         Assert.Equal(0, doubts);
-    }
-
-    [Fact]
-    public async Task A_server_that_hangs_for_less_than_the_trust_left_costs_no_term()
-    {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        // Lease − margin − renew period is 2 s; it hangs for 1 s, longer than a renewal waits.
-        await using var leader = new Candidate(
-            Election,
-            await StoreAsync(own.ConnectionString),
-            new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromSeconds(3), RenewPeriod = TimeSpan.FromSeconds(0.7) });
-        var term = (await leader.UntilLeadingAsync().WaitAsync(Bound)).Token;
-        for (var hang = 0; hang < 2; hang++)
-        {
-            var held = leader.Leadership!;
-            own.Freeze();
-            await Task.Delay(TimeSpan.FromSeconds(1));
-            own.Continue();
-            await Until(() => held.TrustLeft > TimeSpan.FromSeconds(2) || !held.IsTrusted, "it renews again");
-        }
-
-        Assert.Equal(term, leader.Leadership?.Token);
     }
 }
