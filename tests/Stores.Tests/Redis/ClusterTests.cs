@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using AspireElection.Stores.Redis;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
@@ -77,30 +76,13 @@ public sealed class ClusterTests : IAsyncLifetime
             var first = new RedisStore(one, BootClock.Instance);
             var held = await first.AcquireAsync(Connected("node-1"), CancellationToken.None).AsTask().WaitAsync(Bound);
             var waiting = second.AcquireAsync(Connected("node-2"), CancellationToken.None).AsTask();
-            IServer? seat = null;
-            await Wait.UntilAsync(async () => (seat = await ListenedToAsync()) is not null, "it listens");
-            var asked = await AskedAsync();
-            await Wait.UntilAsync(async () => await AskedAsync() > asked + 1, "the first in line has seen that");
+            await two.UntilSeenConnectedAsync(election, held.Term.Token);
             var closed = BootClock.Instance.GetTimestamp();
             await first.DisposeAsync();
             await waiting.WaitAsync(Bound);
             Assert.True(BootClock.Instance.GetElapsedTime(closed) < Lease / 5, $"{election}: {BootClock.Instance.GetElapsedTime(closed)} after it closed");
 
             Candidacy Connected(string node) => new(election, new CandidateId(node, "1"), Lease) { ReplacesDisconnected = true };
-
-            async Task<IServer?> ListenedToAsync()
-            {
-                foreach (var server in two.GetServers())
-                {
-                    if (await server.SubscriptionSubscriberCountAsync(RedisChannel.Literal(RedisKeys.Leads($"election:0:{election}:", held.Term.Token))) > 0)
-                        return server;
-                }
-
-                return null;
-            }
-
-            async Task<long> AskedAsync() => long.Parse(
-                Regex.Match((string)(await seat!.ExecuteAsync("INFO", "commandstats"))!, @"cmdstat_pubsub\|numsub:calls=(\d+)").Groups[1].Value, CultureInfo.InvariantCulture);
         }
     }
 
@@ -159,7 +141,7 @@ public sealed class ClusterTests : IAsyncLifetime
         using var source = await ConnectAsync(from);
         using var target = await ConnectAsync(to);
         var (a, b) = (source.GetServers()[0], target.GetServers()[0]);
-        var (fromId, toId) = ((string)(await a.ExecuteAsync("CLUSTER", "MYID"))!, (string)(await b.ExecuteAsync("CLUSTER", "MYID"))!);
+        var (fromId, toId) = (await a.TextAsync("CLUSTER", "MYID"), await b.TextAsync("CLUSTER", "MYID"));
         await b.ExecuteAsync("CLUSTER", "SETSLOT", slot, "IMPORTING", fromId);
         await a.ExecuteAsync("CLUSTER", "SETSLOT", slot, "MIGRATING", toId);
         var keys = (string[])(await a.ExecuteAsync("CLUSTER", "GETKEYSINSLOT", slot, 100))!;
@@ -180,16 +162,14 @@ public sealed class ClusterTests : IAsyncLifetime
         var server = client.GetServers()[0];
         await server.ExecuteAsync("CONFIG", "SET", "masterauth", primary.Password);
         await server.ExecuteAsync("CLUSTER", "MEET", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture), primary.BusPort);
-        var id = (string)(await other.GetServers()[0].ExecuteAsync("CLUSTER", "MYID"))!;
-        await Wait.UntilAsync(async () => ((string)(await server.ExecuteAsync("CLUSTER", "NODES"))!).Contains(id, StringComparison.Ordinal), "it knows its primary");
+        var id = await other.GetServers()[0].TextAsync("CLUSTER", "MYID");
+        await server.UntilSaysAsync(id, "CLUSTER", "NODES");
         await server.ExecuteAsync("CLUSTER", "REPLICATE", id);
-        await Wait.UntilAsync(
-            async () => ((string)(await server.ExecuteAsync("INFO", "replication"))!).Contains("master_link_status:up", StringComparison.Ordinal), "it has what its primary has");
+        await server.UntilSaysAsync("master_link_status:up", "INFO", "replication");
         return replica;
     }
 
-    private static async Task<ConnectionMultiplexer> ConnectAsync(RedisServer server) =>
-        await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{server.Port},password={server.Password},allowAdmin=true");
+    private static Task<ConnectionMultiplexer> ConnectAsync(RedisServer server) => ConnectionMultiplexer.ConnectAsync(server.AdminConnectionString);
 
     private static Candidacy Stand(string election, string node, TimeSpan? lease = null) => new(election, new CandidateId(node, "1"), lease ?? Lease);
 
@@ -197,7 +177,7 @@ public sealed class ClusterTests : IAsyncLifetime
     {
         for (var i = 0; i < _servers.Count; i++)
         {
-            using var client = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{_servers[i].Port},password={_servers[i].Password},allowAdmin=true");
+            using var client = await ConnectAsync(_servers[i]);
             var server = client.GetServers()[0];
             await server.ExecuteAsync("CLUSTER", "SET-CONFIG-EPOCH", i + 1);
             await server.ExecuteAsync("CLUSTER", "ADDSLOTSRANGE", Slots * i / 3, (Slots * (i + 1) / 3) - 1);
@@ -207,10 +187,8 @@ public sealed class ClusterTests : IAsyncLifetime
 
         foreach (var one in _servers)
         {
-            using var client = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{one.Port},password={one.Password},allowAdmin=true");
-            await Wait.UntilAsync(
-                async () => ((string)(await client.GetServers()[0].ExecuteAsync("CLUSTER", "INFO"))!).Contains("cluster_state:ok", StringComparison.Ordinal),
-                "the cluster is complete");
+            using var client = await ConnectAsync(one);
+            await client.GetServers()[0].UntilSaysAsync("cluster_state:ok", "CLUSTER", "INFO");
         }
     }
 }

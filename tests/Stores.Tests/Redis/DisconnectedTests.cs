@@ -1,11 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using AspireElection.Stores.Redis;
 using AspireElection.Stores.Tests.Servers;
-using AspireElection.Timing;
 using AspireElection.Workers;
-using StackExchange.Redis;
 using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Redis;
@@ -19,33 +16,26 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     [Fact]
     public async Task A_killed_leader_is_replaced_at_once_and_a_frozen_one_after_its_lease()
     {
-        var workers = Enumerable.Range(1, 3).Select(i => new WorkerProcess(
+        await using var workers = new WorkerProcesses();
+        workers.AddRange(Enumerable.Range(1, 3).Select(i => new WorkerProcess(
             $"--store redis --lock-name {Election} --node-id n{i} --lease-duration 10s --replace-dead false --replace-disconnected true",
-            $"ConnectionStrings__redis={Server.ConnectionString}")).ToArray();
-        try
-        {
-            await Wait.UntilAsync(
-                async () => await WaitingAsync() == 2, "two wait in line", () => string.Join('\n', workers.SelectMany(w => w.Output.Concat(w.Errors))), TimeSpan.FromMinutes(1));
-            var dead = await HolderAsync();
-            await UntilWatchedAsync(dead.Token);
-            var watch = Stopwatch.StartNew();
-            Signal.Send(workers[dead.Worker].Id, Signal.Kill);
-            var next = await NextAsync(dead.Token);
-            output.WriteLine($"{watch.Elapsed.TotalMilliseconds:0} ms");
-            Assert.InRange(watch.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+            $"ConnectionStrings__redis={Server.ConnectionString}")));
+        await Wait.UntilAsync(async () => await WaitingAsync() == 2, "two wait in line", workers.Printed, TimeSpan.FromMinutes(1));
+        var dead = await HolderAsync();
+        await UntilSeenConnectedAsync(dead.Token);
 
-            await UntilWatchedAsync(next.Token);
-            Signal.Send(workers[next.Worker].Id, Signal.Stop);
-            watch.Restart();
-            await NextAsync(next.Token);
-            // It had renewed up to a third of the lease before.
-            Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(12));
-        }
-        finally
-        {
-            foreach (var worker in workers)
-                await worker.DisposeAsync();
-        }
+        var watch = Stopwatch.StartNew();
+        Signal.Send(workers[dead.Worker].Id, Signal.Kill);
+        var next = await NextAsync(dead.Token);
+        output.WriteLine($"{watch.Elapsed.TotalMilliseconds:0} ms");
+        Assert.InRange(watch.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+
+        await UntilSeenConnectedAsync(next.Token);
+        Signal.Send(workers[next.Worker].Id, Signal.Stop);
+        watch.Restart();
+        await NextAsync(next.Token);
+        // It had renewed up to a third of the lease before.
+        Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(12));
 
         async Task<(long Token, int Worker)> NextAsync(long after)
         {
@@ -63,16 +53,13 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     [Fact]
     public async Task A_leader_whose_connection_is_ended_stops_believing_at_once_and_the_next_one_leads()
     {
-        var options = Options("node-1");
-        var lostAt = 0L;
-        options.Callbacks.LostLeadership = (_, _) => lostAt = BootClock.Instance.GetTimestamp();
-        await using var one = new Candidate(Election, await StoreAsync(), options);
+        await using var one = new Candidate(Election, await StoreAsync(), Options("node-1"));
         var held = await one.UntilLeadingAsync().WaitAsync(Bound);
         await using var two = new Candidate(Election, await StoreAsync(), Options("node-2"));
         await two.StartAsync();
-        await UntilWatchedAsync(held.Term.Token);
+        await UntilSeenConnectedAsync(held.Term.Token);
 
-        await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await ConnectionIdAsync(held.Term.Token) ?? "");
+        await DisconnectLeaderAsync();
 
         var next = await two.UntilLeadingAsync().WaitAsync(Bound);
         Assert.Equal(LossReason.Lost, held.EndedBecause);
@@ -88,8 +75,8 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
             // Its process is gone: nobody gives the seat back.
             var dead = await Acquire(store, Stand($"node-{node}", ends: true));
             var waiting = Campaign(store, Stand($"next-{node}", ends: true));
-            await UntilWatchedAsync(dead.Term.Token);
-            await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await ConnectionIdAsync(dead.Term.Token) ?? "");
+            await UntilSeenConnectedAsync(dead.Term.Token);
+            await DisconnectLeaderAsync();
             if (node == 1)
                 await store.ReleaseAsync((await waiting.WaitAsync(Bound)).Term, Ending);
             else
@@ -119,7 +106,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         await UntilWaiting(1);
         _ = Campaign(await StoreAsync(Over(second)), Stand("node-3", ends: true));
         await UntilWaiting(2);
-        await UntilWatchedAsync(held.Term.Token);
+        await UntilSeenConnectedAsync(held.Term.Token);
         var (before, quiet) = (first.Sent("EVALSHA"), second.Sent("EVALSHA"));
         await Until(() => first.Sent("EVALSHA") >= before + 10, "the first asks ten times");
         Assert.Equal(quiet, second.Sent("EVALSHA"));
@@ -137,8 +124,8 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         await UntilWaiting(2);
         await dead.CloseAsync();
         await Until(async () => await store.RenewAsync(held.Term, s_lease, Ending) == RenewAnswer.Renewed && await WaitingAsync() == 1, "the dead one is out of the line");
-        await UntilWatchedAsync(held.Term.Token);
-        await Admin.ExecuteAsync("CLIENT", "KILL", "ID", await ConnectionIdAsync(held.Term.Token) ?? "");
+        await UntilSeenConnectedAsync(held.Term.Token);
+        await DisconnectLeaderAsync();
         await waiting.WaitAsync(Bound);
     }
 
@@ -150,31 +137,15 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     private Candidacy Stand(string node, bool ends) =>
         new(Election, new CandidateId(node, Guid.NewGuid().ToString("N")), s_lease) { ReplacesDisconnected = ends };
 
-    /// <summary>The leader listens, and the first in line has seen it.</summary>
-    private async Task UntilWatchedAsync(long token)
-    {
-        await Until(async () => await ConnectionIdAsync(token) is not null, "the leader listens");
-        await AsksAsync(2);
-    }
+    private Task UntilSeenConnectedAsync(long token) => Admin.Multiplexer.UntilSeenConnectedAsync(Election, token);
 
     private async Task AsksInVainAsync(Task<Grant> waiting)
     {
-        await AsksAsync(10);
+        await Admin.UntilLookedAsync(times: 10);
         Assert.False(waiting.IsCompleted);
     }
 
-    private async Task AsksAsync(int times)
-    {
-        var before = await RequestsAsync(@"pubsub\|numsub");
-        await Until(async () => await RequestsAsync(@"pubsub\|numsub") >= before + times, "the first in line asks");
-    }
-
-    /// <summary>The client id of the leader's own connection; null while it does not listen.</summary>
-    private async Task<string?> ConnectionIdAsync(long token)
-    {
-        var listening = (long)((RedisResult[])(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", RedisKeys.Leads($"election:0:{Election}:", token)))!)[1] > 0;
-        var clients = (string)(await Admin.ExecuteAsync("CLIENT", "LIST", "TYPE", "pubsub"))!;
-        // The client names its connections, and a leader's own has no name.
-        return listening ? Regex.Match(clients, "id=([0-9]+) .* name= ").Groups[1].Value : null;
-    }
+    /// <summary>Ends the leader's own connection. The client names its connections, and that one has no name.</summary>
+    private async Task DisconnectLeaderAsync() => await Admin.ExecuteAsync(
+        "CLIENT", "KILL", "ID", Regex.Match(await Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), "id=([0-9]+) .* name= ").Groups[1].Value);
 }

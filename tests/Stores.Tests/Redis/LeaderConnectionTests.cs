@@ -14,9 +14,7 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
         await TeachScriptsAsync(store);
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
         var campaign = Campaign(store, Stand("node-1"));
-        await Until(
-            async () => ((string)(await admin.ExecuteAsync("CLIENT", "LIST"))!).Contains("cmd=evalsha", StringComparison.Ordinal),
-            "the server holds back the request");
+        await admin.UntilHeldBackAsync();
         var heldBack = BootClock.Instance.GetTimestamp();
         await admin.ExecuteAsync("CLIENT", "UNPAUSE");
         Assert.True((await campaign.WaitAsync(Bound)).AnchoredAt <= heldBack, "anchored at the answer");

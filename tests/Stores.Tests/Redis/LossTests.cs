@@ -66,9 +66,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
 
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
         var abandoned = store.AcquireAsync(Stand("node-1"), giveUp.Token).AsTask();
-        await Until(
-            async () => ((string)(await admin.ExecuteAsync("CLIENT", "LIST"))!).Contains("cmd=evalsha", StringComparison.Ordinal),
-            "the server holds back the request");
+        await admin.UntilHeldBackAsync();
         await giveUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned.WaitAsync(Bound));
         await admin.ExecuteAsync("CLIENT", "UNPAUSE");

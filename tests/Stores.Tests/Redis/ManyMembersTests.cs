@@ -133,7 +133,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
 
     private async Task<long> BytesAsync()
     {
-        var text = (string)(await Admin.ExecuteAsync("INFO", "stats"))!;
+        var text = await Admin.TextAsync("INFO", "stats");
         return long.Parse(text.Split("total_net_output_bytes:")[1].Split('\r')[0]);
     }
 }

@@ -14,10 +14,24 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
         var (store, lease) = (await StoreAsync(), TimeSpan.FromSeconds(2));
         await TeachScriptsAsync(store);
         var held = await Acquire(store, Stand("leader", lease));
+        var asked = Clock.GetTimestamp();
         var waiting = Campaign(store, Stand("follower", lease));
         await UntilWaiting(1);
-        await Admin.ExecuteAsync("CLIENT", "PAUSE", 4500);
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
+        // The follower takes the server's clock to be ahead by as long as its request was on its way; and timers are not exact.
+        var doubt = Clock.GetElapsedTime(asked) + TimeSpan.FromMilliseconds(20);
+
+        await Admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
+        try
+        {
+            await Admin.UntilHeldBackAsync();
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting.WaitAsync(Bound));
+            await Task.Delay(doubt);
+        }
+        finally
+        {
+            await Admin.ExecuteAsync("CLIENT", "UNPAUSE");
+        }
+
         await AnsweredAsync([store]);
         Assert.Equal(held.Term.Token, (long)await Admin.HashGetAsync(Key("term"), "token"));
     }

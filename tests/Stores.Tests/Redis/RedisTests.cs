@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text.RegularExpressions;
 using AspireElection.Conformance;
 using AspireElection.Stores.Redis;
 using AspireElection.Stores.Tests.Servers;
@@ -72,15 +70,7 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
     }
 
     /// <summary>How many requests for a script clients have sent since <see cref="ForgetRequestsAsync"/>.</summary>
-    protected Task<int> ScriptRequestsAsync() => RequestsAsync("eval(?:sha)?");
-
-    /// <summary>How often clients have sent a command since <see cref="ForgetRequestsAsync"/>.</summary>
-    protected async Task<int> RequestsAsync(string command)
-    {
-        var stats = (string)(await Admin.ExecuteAsync("INFO", "commandstats"))!;
-        return Regex.Matches(stats, $"cmdstat_{command}:calls=(\\d+)")
-            .Sum(m => int.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture));
-    }
+    protected Task<int> ScriptRequestsAsync() => Admin.CallsAsync("eval(?:sha)?");
 
     protected Task ForgetRequestsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");
 }

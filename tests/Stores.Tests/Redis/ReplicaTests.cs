@@ -101,7 +101,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     {
         var one = await StoreAsync(confirmByReplicas: 1);
         var grant = await AcquireConfirmed(one, Stand("node-1"));
-        var primary = (string)(await Admin.ExecuteAsync("INFO", "replication"))!;
+        var primary = await Admin.TextAsync("INFO", "replication");
         var confirmation = new ReplicaConfirmation(
             new RedisCalls(await ConnectAsync(AddressOf(_address)), BootClock.Instance), BootClock.Instance, 0);
         await PromoteAsync();
@@ -125,7 +125,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await ForgetRequestsAsync();
         var answers = await Task.WhenAll(stores.Select((store, i) => store.RenewAsync(grants[i].Term, TimeSpan.FromMinutes(1), Ending).AsTask()));
         Assert.All(answers, a => Assert.Equal(RenewAnswer.Renewed, a));
-        Assert.InRange(await RequestsAsync("wait"), 1, 50);
+        Assert.InRange(await Admin.CallsAsync("wait"), 1, 50);
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var first = await AcquireConfirmed(one, StandConnected("node-1"));
         var waiting = AcquireConfirmed(await StoreAsync(confirmByReplicas: 0), StandConnected("node-2"));
         await UntilWaiting(1);
-        await Until(async () => await RequestsAsync(@"pubsub\|numsub") > 3, "it asks for the leader's connection");
+        await Admin.Multiplexer.UntilSeenConnectedAsync(Election, first.Term.Token);
         await Until(async () => await _replicaAdmin.KeyExistsAsync(Key("seat")), "the replica has the term");
 
         await PromoteAsync();
@@ -209,12 +209,10 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     {
         await replica.ExecuteAsync("CONFIG", "SET", "masterauth", Server.Password);
         await replica.ExecuteAsync("REPLICAOF", "127.0.0.1", Server.Port);
+        await replica.UntilSaysAsync("master_link_status:up", "INFO", "replication");
         await Until(
-            async () => ((string)(await replica.ExecuteAsync("INFO", "replication"))!).Contains("master_link_status:up", StringComparison.Ordinal),
-            "the replica follows");
-        await Until(
-            async () => !((string)(await Admin.ExecuteAsync("INFO", "replication"))!).Contains("state=wait", StringComparison.Ordinal)
-                && !((string)(await Admin.ExecuteAsync("INFO", "replication"))!).Contains("state=send", StringComparison.Ordinal),
+            async () => !(await Admin.TextAsync("INFO", "replication")).Contains("state=wait", StringComparison.Ordinal)
+                && !(await Admin.TextAsync("INFO", "replication")).Contains("state=send", StringComparison.Ordinal),
             "the primary has heard from it");
     }
 
@@ -223,9 +221,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     {
         await _replicaAdmin.ExecuteAsync("CONFIG", "SET", "masterauth", "not-the-password");
         await _replicaAdmin.ExecuteAsync("CLIENT", "KILL", "TYPE", "master");
-        await Until(
-            async () => ((string)(await Admin.ExecuteAsync("INFO", "replication"))!).Contains("connected_slaves:0", StringComparison.Ordinal),
-            "the primary is without its replica");
+        await Admin.UntilSaysAsync("connected_slaves:0", "INFO", "replication");
     }
 
     /// <summary>The primary is lost to all, and its replica takes its place.</summary>

@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using AspireElection.History;
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Redis;
+using AspireElection.Stores.Tests.Redis;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
@@ -25,7 +26,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     public async Task A_resign_and_a_kill_are_told_with_their_reason_and_their_gap(string kind, string reason)
     {
         var election = $"transitions-{kind}-{reason}";
-        using var connection = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
+        using var connection = await ConnectionMultiplexer.ConnectAsync(redis.AdminConnectionString);
         await using IElectionStore store = kind == "redis"
             ? new RedisStore(connection, BootClock.Instance)
             : new PostgresStore(postgres.ConnectionString, BootClock.Instance);
@@ -47,7 +48,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
 
         await Task.WhenAll(workers.Values.Select(w => SeesAsync(w, second.Term)));
         if (reason == "disconnected")
-            await UntilWatchedAsync(connection, election, second.Term);
+            await UntilSeenConnectedAsync(connection, election, second.Term);
         Signal.Send(workers[second.Node].Id, Signal.Kill);
         var third = (await CompleteAsync(store, election, 3))[2];
         // Who follows may be given the seat by the other one before it sees for itself that the connection is closed.
@@ -78,14 +79,14 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         return all;
     }
 
-    /// <summary>A leader that was never seen connected keeps its lease. One renewal tells all who is first in line, and that one looks before the next.</summary>
-    private static async Task UntilWatchedAsync(ConnectionMultiplexer connection, string election, long term)
+    /// <summary>A leader that was never seen connected keeps its lease. The one that resigned may be first in line again: a renewal tells all who is.</summary>
+    private static async Task UntilSeenConnectedAsync(ConnectionMultiplexer connection, string election, long term)
     {
-        var (keys, leads) = (connection.GetDatabase(), RedisChannel.Literal(RedisKeys.Leads($"election:0:{election}:", term)));
-        await Wait.UntilAsync(async () => await connection.GetServers()[0].SubscriptionSubscriberCountAsync(leads) > 0, "the leader listens");
+        var keys = connection.GetDatabase();
         await Wait.UntilAsync(async () => await keys.SortedSetLengthAsync($"election:{{{election}}}:line") == 2, "both stand in line");
         var told = await ToldAsync();
         await Wait.UntilAsync(async () => await ToldAsync() >= told + 2, "two renewals");
+        await connection.UntilSeenConnectedAsync(election, term);
 
         async Task<long> ToldAsync() => (long)await keys.HashGetAsync($"election:{{{election}}}:term", "seq");
     }
