@@ -9,8 +9,7 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_release_wakes_one_of_fifty_waiters_at_the_cost_of_two_requests()
     {
-        var leading = await StoreAsync();
-        await TeachScriptsAsync(leading);
+        var leading = await TaughtStoreAsync();
         var held = await Acquire(leading, Stand("leader"));
         RedisStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
         var waiting = Enumerable.Range(0, 50).Select(i => Campaign(stores[i % 3], Stand($"node-{i:00}"))).ToArray();
@@ -31,8 +30,7 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_dead_successor_is_passed_over_within_the_release()
     {
-        var leading = await StoreAsync();
-        await TeachScriptsAsync(leading);
+        var leading = await TaughtStoreAsync();
         var held = await Acquire(leading, Stand("leader"));
         var doomed = await ConnectAsync();
         var dead = Enumerable.Range(0, 5).Select(i => Campaign(Store(doomed), Stand($"dead-{i}", priority: 9))).ToArray();

@@ -11,11 +11,9 @@ public sealed class IdleTests(RedisServer server) : RedisTests(server)
     {
         const int Followers = 4;
         var lease = TimeSpan.FromSeconds(3);
-        var leading = await StoreAsync();
-        await TeachScriptsAsync(leading);
+        var leading = await TaughtStoreAsync();
         var held = await Acquire(leading, Stand("leader"));
-        var store = await StoreAsync();
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync();
         var candidates = Enumerable.Range(0, Followers)
             .Select(i => new Candidate(Election, store, new ElectionOptions { NodeId = $"node-{i}", LeaseDuration = lease })).ToArray();
         foreach (var candidate in candidates)
@@ -44,8 +42,7 @@ public sealed class IdleTests(RedisServer server) : RedisTests(server)
     public async Task Where_nothing_is_told_a_waiter_asks_once_a_lease()
     {
         var lease = TimeSpan.FromSeconds(1);
-        var store = await StoreAsync();
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync();
         await Acquire(store, Stand("leader", lease));
         var waiting = Campaign(await StoreAsync(), Stand("waiting", lease));
         await UntilWaiting(1);

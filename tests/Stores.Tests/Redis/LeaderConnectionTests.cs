@@ -10,8 +10,7 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
     public async Task A_grant_that_the_server_held_back_is_anchored_at_its_sending()
     {
         var (own, admin) = await AnotherServerAsync();
-        var store = await StoreAsync(own.ConnectionString);
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync(own.ConnectionString);
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
         var campaign = Campaign(store, Stand("node-1"));
         await admin.UntilHeldBackAsync();

@@ -23,7 +23,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
         await ignorant.ReleaseAsync(between.Term, Ending);
 
         var after = await waiting.WaitAsync(Bound);
-        Assert.True(after.AnchoredAt >= before.AnchoredAt + (lease - TimeSpan.FromMilliseconds(2)).ToTicksOf(BootClock.Instance));
+        AssertWaited(after, before.AnchoredAt, lease);
         Assert.True(after.Term.Token > between.Term.Token);
     }
 
@@ -60,8 +60,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     public async Task A_grant_that_arrives_after_its_campaign_was_cancelled_is_given_back()
     {
         var (own, admin) = await AnotherServerAsync();
-        var store = await StoreAsync(own.ConnectionString);
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync(own.ConnectionString);
         using var giveUp = new CancellationTokenSource();
 
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
@@ -105,23 +104,21 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     public async Task An_evicted_seat_is_lost_to_its_leader_and_taken_by_nobody_who_was_told_of_it_before_its_end()
     {
         var lease = TimeSpan.FromSeconds(1);
-        var store = await StoreAsync();
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync();
         var before = await Acquire(store, Stand("node-1", lease));
         var waiting = Campaign(await StoreAsync(), Stand("node-2", lease));
         await UntilWaiting(1);
         await Admin.KeyDeleteAsync(Key("seat"));
         Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(before.Term, lease, Ending));
         var after = await waiting.WaitAsync(Bound);
-        Assert.True(after.AnchoredAt >= before.AnchoredAt + (lease - TimeSpan.FromMilliseconds(2)).ToTicksOf(BootClock.Instance));
+        AssertWaited(after, before.AnchoredAt, lease);
     }
 
     [Fact]
     public async Task A_server_out_of_memory_lets_its_leader_renew_and_hand_over_and_refuses_a_newcomer()
     {
         var (own, admin) = await AnotherServerAsync();
-        var store = await StoreAsync(own.ConnectionString);
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync(own.ConnectionString);
         var grant = await Acquire(store, Stand("node-1"));
         var waiting = Campaign(store, Stand("node-2"));
         await Until(async () => await admin.SortedSetLengthAsync(Key("line")) == 1, "in line");

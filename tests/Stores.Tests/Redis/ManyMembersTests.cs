@@ -23,8 +23,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task Heartbeats_of_many_elections_queue_and_a_renewal_goes_ahead()
     {
-        var store = await StoreAsync();
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync();
         await BeatAsync(store, "leader");
         var held = await Acquire(store, Stand("leader", TimeSpan.FromMinutes(1)));
         await Admin.ExecuteAsync("CLIENT", "PAUSE", 1000);

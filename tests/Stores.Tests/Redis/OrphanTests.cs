@@ -11,8 +11,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_request_that_is_served_after_it_was_given_up_is_granted_nothing()
     {
-        var (store, lease) = (await StoreAsync(), TimeSpan.FromSeconds(2));
-        await TeachScriptsAsync(store);
+        var (store, lease) = (await TaughtStoreAsync(), TimeSpan.FromSeconds(2));
         var held = await Acquire(store, Stand("leader", lease));
         var asked = Clock.GetTimestamp();
         var waiting = Campaign(store, Stand("follower", lease));
@@ -51,7 +50,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     public async Task A_late_grant_of_an_abandoned_attempt_neither_leads_nor_ends_the_reclaimed_term()
     {
         var (own, admin) = await AnotherServerAsync();
-        await TeachScriptsAsync(await StoreAsync(own.ConnectionString));
+        await TaughtStoreAsync(own.ConnectionString);
         for (var round = 0; round < 5; round++)
         {
             // A new one: who knows the server's clock is granted nothing late.

@@ -1,6 +1,7 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Redis;
 using AspireElection.Stores.Tests.Servers;
+using AspireElection.Timing;
 using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
@@ -50,16 +51,18 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
     protected RedisKey Key(string name) => $"election:{{{Election}}}:{name}";
 
     /// <summary>
-    /// A server that meets a script for the first time is sent it twice, by its hash and by its text; and the first
-    /// requests of a process are slow: on a busy machine they outlast the third of a short lease.
+    /// A store that has used its scripts once. A server that meets a script for the first time is sent it twice, by its
+    /// hash and by its text; and the first requests of a process are slow: on a busy machine they outlast the third of a short lease.
     /// </summary>
-    protected static async Task TeachScriptsAsync(RedisStore store)
+    protected async Task<RedisStore> TaughtStoreAsync(string? connectionString = null)
     {
+        var store = await StoreAsync(connectionString);
         var candidacy = new Candidacy("lesson", new CandidateId("node", "lesson"), TimeSpan.FromMinutes(1));
         var grant = await store.AcquireAsync(candidacy, default);
         await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), default);
         await store.RemoveStaleAsync("lesson", TimeSpan.FromMinutes(1), default);
         await store.ReleaseAsync(grant.Term, default);
+        return store;
     }
 
     /// <summary>Whatever the waiters have sent until now is answered before this; a request for each store.</summary>
@@ -73,4 +76,9 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
     protected Task<int> ScriptRequestsAsync() => Admin.CallsAsync("eval(?:sha)?");
 
     protected Task ForgetRequestsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");
+
+    /// <summary>Not before so long after a timestamp, but for what the server's clock rounds away.</summary>
+    protected static void AssertWaited(Grant grant, long since, TimeSpan duration) => Assert.True(
+        grant.AnchoredAt >= since + (duration - TimeSpan.FromMilliseconds(2)).ToTicksOf(Clock),
+        $"granted after {Clock.GetElapsedTime(since, grant.AnchoredAt).TotalMilliseconds} ms of {duration.TotalMilliseconds}");
 }

@@ -49,7 +49,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await PromoteAsync();
         var second = await Acquire(await StoreAsync(confirmByReplicas: 0), Stand("node-2", Lease));
 
-        Assert.True(second.AnchoredAt >= renewedAt + (Lease - TimeSpan.FromMilliseconds(2)).ToTicksOf(BootClock.Instance), "two led");
+        AssertWaited(second, renewedAt, Lease);
         Assert.True(second.Term.Token > first.Term.Token);
     }
 
@@ -93,17 +93,17 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var one = await StoreAsync(confirmByReplicas: 1);
         await Assert.ThrowsAsync<StoreUnavailableException>(() => one.RenewAsync(grant.Term, Lease, Ending).AsTask());
         second.Continue();
-        await Until(async () => await RenewsAsync(one, grant.Term), "both have it");
+        await Until(async () => await TryRenewAsync(one, grant.Term) == RenewAnswer.Renewed, "both have it");
     }
 
     [Fact]
     public async Task With_confirmation_a_renewal_that_the_promoted_server_never_saw_is_not_confirmed_by_its_replicas()
     {
         var one = await StoreAsync(confirmByReplicas: 1);
-        var grant = await AcquireConfirmed(one, Stand("node-1"));
+        await AcquireConfirmed(one, Stand("node-1"));
         var primary = await Admin.TextAsync("INFO", "replication");
         var confirmation = new ReplicaConfirmation(
-            new RedisCalls(await ConnectAsync(AddressOf(_address)), BootClock.Instance), BootClock.Instance, 0);
+            new RedisCalls(await ConnectAsync(AddressOf(_address.Port)), BootClock.Instance), BootClock.Instance, 0);
         await PromoteAsync();
         // The renewal was answered by the old server, and the question for its replicas goes to the new one.
         var history = ReplicationState.Parse(primary).History;
@@ -111,14 +111,13 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var doubted = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => confirmation.ConfirmAsync(history, Lease, Ending).AsTask());
         Assert.Contains("replaced", doubted.Message, StringComparison.Ordinal);
-        Assert.NotNull(grant);
     }
 
     [Fact]
     public async Task With_confirmation_renewals_of_many_elections_share_one_wait()
     {
         // As in a host: one client, and a store for each election.
-        var connection = await ConnectAsync(AddressOf(_address));
+        var connection = await ConnectAsync(AddressOf(_address.Port));
         var stores = Enumerable.Range(0, 100).Select(_ => Keep(new RedisStore(connection, Clock, confirmByReplicas: 1))).ToArray();
         var grants = await Task.WhenAll(stores.Select((store, i) => store.AcquireAsync(
             new Candidacy($"{Election}-{i}", new CandidateId("node", "x"), TimeSpan.FromMinutes(1)), Ending).AsTask()));
@@ -132,8 +131,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     public async Task Without_confirmation_a_term_that_the_promoted_replica_never_saw_is_told_to_be_lost_and_fenced()
     {
         var doubted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var one = await StoreAsync(confirmByReplicas: 0);
-        await TeachScriptsAsync(one);
+        var one = await TaughtStoreAsync(AddressOf(_address.Port));
         await CutReplicaAsync();
         var first = await AcquireConfirmed(one, Stand("node-1", renewNow: () => doubted.TrySetResult()));
 
@@ -141,7 +139,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var second = await Acquire(await StoreAsync(confirmByReplicas: 0), Stand("node-2"));
 
         await doubted.Task.WaitAsync(Bound);
-        await Until(async () => await IsLostAsync(one, first.Term), "the promoted server says that the term is lost");
+        await Until(async () => await TryRenewAsync(one, first.Term) == RenewAnswer.Lost, "the promoted server says that the term is lost");
         Assert.True(second.Term.Token > first.Term.Token);
         await Assert.ThrowsAsync<StaleTermException>(
             () => RedisFence.SetAsync(_replicaAdmin, first.Term, Key("cache"), "stale"));
@@ -150,8 +148,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_leader_that_the_promoted_replica_has_never_seen_connected_keeps_its_lease()
     {
-        var one = await StoreAsync();
-        await TeachScriptsAsync(one);
+        var one = await TaughtStoreAsync();
         var first = await AcquireConfirmed(one, StandConnected("node-1"));
         var waiting = AcquireConfirmed(await StoreAsync(confirmByReplicas: 0), StandConnected("node-2"));
         await UntilWaiting(1);
@@ -161,7 +158,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await PromoteAsync();
         var second = await waiting.WaitAsync(Bound);
 
-        Assert.True(second.AnchoredAt >= first.AnchoredAt + (Lease - TimeSpan.FromMilliseconds(2)).ToTicksOf(BootClock.Instance), "two led");
+        AssertWaited(second, first.AnchoredAt, Lease);
     }
 
     private Candidacy StandConnected(string node) => new(Election, new CandidateId(node, "1"), Lease) { ReplacesDisconnected = true };
@@ -181,7 +178,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         Assert.Contains("replica", refused.Message, StringComparison.Ordinal);
 
         await admin.ExecuteAsync("REPLICAOF", "NO", "ONE");
-        await Until(async () => await RenewsAsync(store, grant.Term), "it renews again");
+        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "it renews again");
     }
 
     [Fact]
@@ -197,9 +194,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     private async Task<RedisStore> StoreAsync(int confirmByReplicas) =>
-        Keep(new RedisStore(await ConnectAsync(AddressOf(_address)), Clock, confirmByReplicas));
-
-    private string AddressOf(TcpProxy address) => AddressOf(address.Port);
+        Keep(new RedisStore(await ConnectAsync(AddressOf(_address.Port)), Clock, confirmByReplicas));
 
     private string AddressOf(int port) => $"127.0.0.1:{port},password={Server.Password},abortConnect=false,connectTimeout=1000";
 
@@ -243,10 +238,4 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
             return false;
         }
     }
-
-    private async Task<bool> RenewsAsync(RedisStore store, Term term) =>
-        await TryRenewAsync(store, term) == RenewAnswer.Renewed;
-
-    private async Task<bool> IsLostAsync(RedisStore store, Term term) =>
-        await TryRenewAsync(store, term) == RenewAnswer.Lost;
 }

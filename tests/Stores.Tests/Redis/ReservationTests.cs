@@ -9,7 +9,6 @@ namespace AspireElection.Stores.Tests.Redis;
 public sealed class ReservationTests(RedisServer server) : RedisTests(server)
 {
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan Precision = TimeSpan.FromMilliseconds(2);
 
     /// <summary>Half of all. Slots are milliseconds apart, and a busy machine is late by some of them; a rush is all of the fifty.</summary>
     private const int Rush = 25;
@@ -17,8 +16,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task Nobody_else_can_take_a_reserved_seat_whatever_his_priority()
     {
-        var leading = await StoreAsync();
-        await TeachScriptsAsync(leading);
+        var leading = await TaughtStoreAsync();
         var held = await Acquire(leading, Stand("leader"));
         await StandFrozenAsync("frozen", priority: 1);
         var releasedAt = BootClock.Instance.GetTimestamp();
@@ -27,14 +25,13 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
 
         var better = await Acquire(await StoreAsync(), Stand("better", priority: 9));
 
-        Assert.True(better.AnchoredAt >= releasedAt + (Grace - Precision).ToTicksOf(BootClock.Instance), "the reservation was not kept");
+        AssertWaited(better, releasedAt, Grace);
     }
 
     [Fact]
     public async Task A_lost_turn_falls_to_the_next_in_rank_who_was_told_the_end_of_the_reservation()
     {
-        var leading = await StoreAsync();
-        await TeachScriptsAsync(leading);
+        var leading = await TaughtStoreAsync();
         var held = await Acquire(leading, Stand("leader"));
         await StandFrozenAsync("frozen", priority: 9);
         RedisStore[] stores = [await StoreAsync(), await StoreAsync()];
@@ -47,7 +44,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         var next = await (await Task.WhenAny(waiting).WaitAsync(Bound));
 
         // Who it is a busy machine may change, by some slots; that it waited for the end it was told, it may not.
-        Assert.True(next.AnchoredAt >= releasedAt + (Grace - Precision).ToTicksOf(BootClock.Instance), "the reservation was not kept");
+        AssertWaited(next, releasedAt, Grace);
         await AnsweredAsync(stores);
         // Nobody asked for the end: the release, the taking, and a few whom the news of it did not reach in their slot's time.
         Assert.InRange(await ScriptRequestsAsync() - stores.Length, 2, Rush);
@@ -60,8 +57,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
     public async Task Fifty_waiters_do_not_rush_at_an_expired_seat(int deadAhead)
     {
         var lease = TimeSpan.FromSeconds(2);
-        var leading = await StoreAsync();
-        await TeachScriptsAsync(leading);
+        var leading = await TaughtStoreAsync();
         var silent = await Acquire(leading, Stand("leader", lease));
         for (var dead = 0; dead < deadAhead; dead++)
             await Admin.SortedSetAddAsync(Key("line"), $"dead-{dead:00}#x", -9);

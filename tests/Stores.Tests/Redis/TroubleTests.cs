@@ -13,20 +13,20 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_wrong_password()
     {
-        await IsToldAsync($"127.0.0.1:{Server.Port},password={Wrong},abortConnect=false,connectTimeout=500", "refused the password");
+        await IsToldAsync($"127.0.0.1:{Server.Port},password={Wrong}{Patient}", "refused the password");
     }
 
     [Fact]
     public async Task A_missing_password()
     {
-        await IsToldAsync($"127.0.0.1:{Server.Port},abortConnect=false,connectTimeout=500", "wants a password");
+        await IsToldAsync($"127.0.0.1:{Server.Port}{Patient}", "wants a password");
     }
 
     [Fact]
     public async Task A_server_that_is_away()
     {
         await using var away = new RedisServer();
-        var trouble = await TroubleOf($"127.0.0.1:{away.Port},abortConnect=false,connectTimeout=500", away.Port);
+        var trouble = await TroubleOf($"127.0.0.1:{away.Port}{Patient}", away.Port);
         Assert.Contains("not reachable", trouble, StringComparison.Ordinal);
     }
 
@@ -39,10 +39,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
         Assert.Contains("is not reachable", Late(nowhere), StringComparison.Ordinal);
 
         using var stranger = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{Server.Port},password={Wrong}{Patient}");
-        using var limit = new CancellationTokenSource(Bound);
-        while (!Late(stranger).Contains("refused the password", StringComparison.Ordinal) && !limit.IsCancellationRequested)
-            await Task.Delay(TimeSpan.FromMilliseconds(20));
-        Assert.Contains("refused the password", Late(stranger), StringComparison.Ordinal);
+        await Wait.UntilAsync(() => Late(stranger).Contains("refused the password", StringComparison.Ordinal), "it is told", () => Late(stranger));
 
         using var connected = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
         Assert.Contains("did not answer within 300 ms", Late(connected), StringComparison.Ordinal);
@@ -116,11 +113,8 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_frozen_server_is_given_up_after_a_third_of_the_lease()
     {
-        await using var frozen = new RedisServer();
-        await frozen.StartAsync();
-        using var connection = await ConnectionMultiplexer.ConnectAsync(frozen.ConnectionString);
-        var store = Store(connection);
-        await TeachScriptsAsync(store);
+        var (frozen, _) = await AnotherServerAsync();
+        var store = await TaughtStoreAsync(frozen.ConnectionString);
         var lease = TimeSpan.FromMilliseconds(900);
         var grant = await Acquire(store, Stand("node-1", lease));
         frozen.Freeze();
@@ -138,10 +132,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     {
         var store = await StoreAsync(connectionString);
         var told = string.Empty;
-        using var limit = new CancellationTokenSource(Bound);
-        while (!(told = await TroubleOf(store, port)).Contains(reason, StringComparison.Ordinal) && !limit.IsCancellationRequested)
-            await Task.Delay(TimeSpan.FromMilliseconds(20));
-        Assert.Contains(reason, told, StringComparison.Ordinal);
+        await Wait.UntilAsync(async () => (told = await TroubleOf(store, port)).Contains(reason, StringComparison.Ordinal), $"it is told: {reason}", () => told);
     }
 
     private async Task<string> TroubleOf(string connectionString, int? port = null) =>
