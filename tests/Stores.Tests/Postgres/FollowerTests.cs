@@ -1,6 +1,5 @@
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
-using Npgsql;
 using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Postgres;
@@ -98,10 +97,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         var (store, standing) = (NewStore(), Stand("follower"));
         await Acquire(NewStore(), Stand("leader"));
         await SayAsync(store, standing);
-        await using var other = await Source.OpenConnectionAsync();
-        await using var transaction = await other.BeginTransactionAsync();
-        await using var blocking = new NpgsqlCommand(block, other, transaction);
-        await blocking.ExecuteNonQueryAsync();
+        await using var transaction = await LockAsync(block);
         var waiting = Acquire(store, standing);
         await UntilWaiting(1);
         var freed = Clock.GetTimestamp();

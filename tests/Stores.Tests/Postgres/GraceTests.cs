@@ -1,6 +1,5 @@
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Workers;
-using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
@@ -69,9 +68,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         var leader = await Acquire(store, Stand("leader"));
         var waiting = Acquire(store, Stand("waiter"));
         await UntilWaiting(1);
-        await using var connection = await Source.OpenConnectionAsync();
-        await using var transaction = await connection.BeginTransactionAsync();
-        await RunAsync(connection, "LOCK TABLE election_terms IN ACCESS EXCLUSIVE MODE");
+        await using var transaction = await LockAsync("LOCK TABLE election_terms IN ACCESS EXCLUSIVE MODE");
         var released = store.ReleaseAsync(leader.Term, CancellationToken.None).AsTask();
         await released.WaitAsync(Bound);
         Assert.False(waiting.IsCompleted, "it took a term whose table was locked");
@@ -97,13 +94,6 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         _ = Acquire(store, Stand("waiter"));
         await UntilWaiting(1);
         Assert.Equal(0L, await AskAsync<long>("SELECT count(*) FROM election_terms WHERE election LIKE 'AspireElection rehearsal%'"));
-    }
-
-    private static async Task RunAsync(NpgsqlConnection other, string sql)
-    {
-        await using var command = other.CreateCommand();
-        command.CommandText = sql;
-        await command.ExecuteNonQueryAsync();
     }
 
     private WorkerProcess Worker(string node) => new(

@@ -12,8 +12,7 @@ public sealed class ObservationTests(PostgresServer server) : PostgresFacts(serv
         var grant = await Acquire(NewStore(), Stand("node-1"));
         Assert.Equal(grant.Term.Token, (await SeenAsync()).Leader?.Term);
         await TerminateHolderAsync();
-        await Until(async () => await AskAsync<long>(
-            "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 node-1'") == 0, "its session is gone");
+        await UntilSessionIsGone("node-1");
         var seen = await SeenAsync();
         Assert.Null(seen.Leader);
         Assert.False(seen.Released);

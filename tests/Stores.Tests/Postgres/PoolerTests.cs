@@ -1,4 +1,3 @@
-using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using Npgsql;
@@ -86,9 +85,6 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
             return true;
         }, "the pooler gives the locked session to somebody else");
     }
-
-    private async Task<string> Refused(PostgresStore store) =>
-        (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1")))).Message;
 
     private static async Task HoldAsync(PgBouncer pooler, TimeSpan duration)
     {

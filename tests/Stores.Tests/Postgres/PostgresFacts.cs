@@ -38,6 +38,27 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
         return (T)(await command.ExecuteScalarAsync().WaitAsync(Bound))!;
     }
 
+    /// <summary>Somebody else, who keeps what a statement has locked until the end of its transaction.</summary>
+    protected async Task<NpgsqlTransaction> LockAsync(string sql)
+    {
+        var other = Keep(await Source.OpenConnectionAsync());
+        var transaction = await other.BeginTransactionAsync();
+        await using var command = new NpgsqlCommand(sql, other, transaction);
+        await command.ExecuteNonQueryAsync().WaitAsync(Bound);
+        return transaction;
+    }
+
+    /// <summary>Why a store grants nothing, which it says in one line.</summary>
+    protected async Task<string> Refused(PostgresStore store)
+    {
+        var message = (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("refused")))).Message;
+        Assert.DoesNotContain('\n', message);
+        return message;
+    }
+
+    protected Task UntilSessionIsGone(string node) => Until(
+        async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = $1", $"AspireElection 0 {node}") == 0, "its session is gone");
+
     protected async Task MakeTablesAsync() => await NewStore().ListAsync(Election, CancellationToken.None);
 
     /// <summary>How many wait for the seat of an election, as the register of a database has it; parameter 1 is the election.</summary>
@@ -51,8 +72,7 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
         "SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE locktype = 'advisory' AND granted AND (classid::bigint << 32 | objid::bigint) = $1",
         SeatKey.OfOlder(Election));
 
-    protected Task<long> CountWaitingAsync() => AskAsync<long>(
-        CountWaitingSql, Election);
+    protected Task<long> CountWaitingAsync() => AskAsync<long>(CountWaitingSql, Election);
 
     protected Task UntilWaiting(int count) => Until(async () => await CountWaitingAsync() == count, $"{count} wait in line");
 

@@ -16,15 +16,15 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
 
     public override async Task InitializeAsync()
     {
-        await ExecuteAsync(Server.ConnectionString, $"CREATE ROLE {_name} LOGIN PASSWORD '{Secret}'");
-        await ExecuteAsync(Server.ConnectionString, $"CREATE DATABASE {_name}");
+        await Server.QueryAsync($"CREATE ROLE {_name} LOGIN PASSWORD '{Secret}'");
+        await Server.QueryAsync($"CREATE DATABASE {_name}");
     }
 
     public override async Task DisposeAsync()
     {
         await base.DisposeAsync();
-        await ExecuteAsync(Server.ConnectionString, $"DROP DATABASE IF EXISTS {_name} WITH (FORCE)");
-        await ExecuteAsync(Server.ConnectionString, $"DROP ROLE IF EXISTS {_name}");
+        await Server.QueryAsync($"DROP DATABASE IF EXISTS {_name} WITH (FORCE)");
+        await Server.QueryAsync($"DROP ROLE IF EXISTS {_name}");
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
         Assert.Contains("permission denied for schema public", refused, StringComparison.Ordinal);
         var cure = $"GRANT USAGE, CREATE ON SCHEMA \"public\" TO \"{_name}\"";
         Assert.Contains(cure, refused, StringComparison.Ordinal);
-        await ExecuteAsync(AsOwner(), cure);
+        await OwnerAsync(cure);
         await Acquire(NewStore(AsRole()), Stand("node-1"));
     }
 
@@ -44,7 +44,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
         var owner = NewStore(AsOwner());
         await owner.ListAsync(Election, CancellationToken.None);
         Assert.Contains("permission denied for table", await Refused(NewStore(AsRole())), StringComparison.Ordinal);
-        await ExecuteAsync(AsOwner(), $"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
+        await OwnerAsync($"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
         var store = NewStore(AsRole());
         var grant = await Acquire(store, Stand("node-1"));
         Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant, TimeSpan.FromSeconds(90)));
@@ -61,9 +61,9 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
         Assert.Equal(1, await store.RemoveStaleAsync(Election, TimeSpan.Zero, CancellationToken.None));
         // A better candidate of another user is seen by this one's successor all the same.
         var next = Acquire(store, Stand("node-2"));
-        await Until(async () => await CountWaitingOfAsync() == 1, "one waits");
+        await UntilWaitingThere(1);
         var better = Acquire(owner, Stand("node-3", priority: 5));
-        await Until(async () => await CountWaitingOfAsync() == 2, "two wait");
+        await UntilWaitingThere(2);
         await store.ReleaseAsync(grant.Term, CancellationToken.None);
         Assert.Equal("node-3", (await better).Term.Candidate.NodeId);
         Assert.False(next.IsCompleted);
@@ -75,12 +75,12 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     public async Task A_marker_that_would_outlast_a_crash_is_refused_and_what_to_do_is_said(string before)
     {
         await NewStore(AsOwner()).ListAsync(Election, CancellationToken.None);
-        await ExecuteAsync(AsOwner(), $"ALTER TABLE election_marker SET LOGGED; {before}");
+        await OwnerAsync($"ALTER TABLE election_marker SET LOGGED; {before}");
         var refused = NewStore(AsOwner());
         var says = await Refused(refused);
         const string Cure = "ALTER TABLE election_marker SET UNLOGGED";
         Assert.EndsWith(Cure, says, StringComparison.Ordinal);
-        await ExecuteAsync(AsOwner(), Cure);
+        await OwnerAsync(Cure);
         await Acquire(refused, Stand("node-1"));
     }
 
@@ -89,16 +89,16 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     [InlineData("search_path = nowhere", "create a schema of the user's search path, or set Search Path in the connection string")]
     public async Task A_setting_of_the_user_in_which_no_election_can_be_is_named(string setting, string says)
     {
-        await ExecuteAsync(AsOwner(), $"GRANT CREATE ON SCHEMA public TO {_name}; ALTER ROLE {_name} SET {setting}");
+        await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}; ALTER ROLE {_name} SET {setting}");
         Assert.Contains(says, await Refused(NewStore(AsRole())), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Time_limits_of_the_user_neither_end_a_wait_nor_a_term_nor_presence()
     {
-        await ExecuteAsync(AsOwner(), $"GRANT CREATE ON SCHEMA public TO {_name}");
+        await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
         foreach (var limit in (string[])["statement_timeout", "lock_timeout", "idle_session_timeout", "idle_in_transaction_session_timeout"])
-            await ExecuteAsync(AsOwner(), $"ALTER ROLE {_name} SET {limit} = '400ms'");
+            await OwnerAsync($"ALTER ROLE {_name} SET {limit} = '400ms'");
         var (one, two) = (NewStore(AsRole()), NewStore(AsRole()));
         var grant = await Acquire(one, Stand("node-1", _lease));
         var waiting = Acquire(two, Stand("node-2", _lease));
@@ -109,7 +109,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
             await one.HeartbeatAsync(new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, grant.Term.Token), CancellationToken.None);
         }
 
-        await Until(async () => await CountWaitingOfAsync() == 1, "one waits");
+        await UntilWaitingThere(1);
         await one.ReleaseAsync(grant.Term, CancellationToken.None);
         Assert.Equal("node-2", (await waiting).Term.Candidate.NodeId);
     }
@@ -119,7 +119,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     [InlineData("repeatable read")]
     public async Task A_user_with_more_isolation_than_usual_loses_no_write(string isolation)
     {
-        await ExecuteAsync(AsOwner(), $"GRANT CREATE ON SCHEMA public TO {_name}; ALTER ROLE {_name} SET default_transaction_isolation = '{isolation}'");
+        await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}; ALTER ROLE {_name} SET default_transaction_isolation = '{isolation}'");
         var store = NewStore(AsRole());
         var grant = await Acquire(store, Stand("node-1"));
         var next = Acquire(NewStore(AsRole()), Stand("node-2"));
@@ -136,7 +136,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
             await using var fenced = await PostgresFencedTransaction.BeginAsync(database, grant.Term, _lease);
             await fenced.CommitAsync();
         }));
-        await Until(async () => await CountWaitingOfAsync() == 1, "one waits");
+        await UntilWaitingThere(1);
         await store.ReleaseAsync(grant.Term, CancellationToken.None);
         Assert.True((await next).Term.Token > grant.Term.Token);
     }
@@ -144,7 +144,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_server_that_does_not_tell_its_place_in_the_log_has_leaders()
     {
-        await ExecuteAsync(AsOwner(), $"""
+        await OwnerAsync($"""
             CREATE SCHEMA aurora AUTHORIZATION {_name};
             CREATE FUNCTION aurora.pg_current_wal_lsn() RETURNS pg_lsn LANGUAGE plpgsql AS
                 $$ BEGIN RAISE feature_not_supported USING MESSAGE = 'Function pg_current_wal_lsn() is currently not supported in Aurora'; END $$;
@@ -162,7 +162,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     public async Task Messages_that_cannot_be_sent_keep_nobody_from_taking_or_giving_back_a_seat()
     {
         // As a server whose queue of notifications is full.
-        await ExecuteAsync(AsOwner(), $"""
+        await OwnerAsync($"""
             CREATE SCHEMA full_queue AUTHORIZATION {_name};
             CREATE FUNCTION full_queue.pg_notify(text, text) RETURNS void LANGUAGE plpgsql AS
                 $$ BEGIN RAISE program_limit_exceeded USING MESSAGE = 'too many notifications in the NOTIFY queue'; END $$;
@@ -173,7 +173,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
         {
             var grant = await Acquire(one, Stand("node-1"));
             var next = Acquire(two, Stand("node-2"));
-            await Until(async () => (long)(await ScalarAsync(AsOwner(), "SELECT count(*) FROM full_queue.election_waiters"))! == 1, "one waits");
+            await Until(async () => (long)(await OwnerAsync("SELECT count(*) FROM full_queue.election_waiters"))! == 1, "one waits");
             var released = Clock.GetTimestamp();
             await one.ReleaseAsync(grant.Term, CancellationToken.None);
             await two.ReleaseAsync((await next).Term, CancellationToken.None);
@@ -184,36 +184,27 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_table_of_the_users_own_that_has_a_name_of_the_elections_is_named()
     {
-        await ExecuteAsync(AsOwner(), "CREATE TABLE node_records (id int)");
+        await OwnerAsync("CREATE TABLE node_records (id int)");
         var refused = await Refused(NewStore(AsOwner()));
         Assert.Contains("the table node_records is there already and is not the election's; rename it, or give the election a schema of its own", refused, StringComparison.Ordinal);
         await using var apart = new PostgresStore(AsOwner(), Clock) { Schema = "of \"elections\"" };
         var grant = await Acquire(apart, Stand("node-1"));
         await apart.WriteAsync(grant.Term, "key", "value", CancellationToken.None);
-        Assert.Equal(1L, await ScalarAsync(AsOwner(), "SELECT count(*) FROM \"of \"\"elections\"\"\".election_ledger"));
+        Assert.Equal(1L, await OwnerAsync("SELECT count(*) FROM \"of \"\"elections\"\"\".election_ledger"));
     }
 
-    [Fact]
-    public async Task A_user_without_a_connection_left_is_told_so_and_a_leader_keeps_its_seat()
+    [Theory]
+    [InlineData("CONNECTION LIMIT 1", "no connection is left; raise max_connections")]
+    [InlineData("PASSWORD 'another'", "the password was refused")]
+    public async Task A_user_who_can_connect_no_more_is_told_why_and_a_leader_keeps_its_seat(string change, string says)
     {
-        await ExecuteAsync(AsOwner(), $"GRANT CREATE ON SCHEMA public TO {_name}");
+        await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
         var leader = NewStore(AsRole());
         var grant = await Acquire(leader, Stand("node-1"));
-        await ExecuteAsync(AsOwner(), $"ALTER ROLE {_name} CONNECTION LIMIT 1");
-        var refused = await Refused(NewStore(AsRole()));
-        Assert.Contains("no connection is left; raise max_connections", refused, StringComparison.Ordinal);
-        Assert.Equal(RenewAnswer.Renewed, await Renew(leader, grant));
-    }
+        await OwnerAsync($"ALTER ROLE {_name} {change}");
 
-    [Fact]
-    public async Task A_changed_password_is_named_and_a_leader_keeps_its_seat()
-    {
-        await ExecuteAsync(AsOwner(), $"GRANT CREATE ON SCHEMA public TO {_name}");
-        var leader = NewStore(AsRole());
-        var grant = await Acquire(leader, Stand("node-1"));
-        await ExecuteAsync(AsOwner(), $"ALTER ROLE {_name} PASSWORD 'another'");
         var refused = await Refused(NewStore(AsRole()));
-        Assert.Contains("the password was refused", refused, StringComparison.Ordinal);
+        Assert.Contains(says, refused, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, refused, StringComparison.Ordinal);
         Assert.Equal(RenewAnswer.Renewed, await Renew(leader, grant));
     }
@@ -224,7 +215,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
         var store = NewStore(AsOwner());
         var doubted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var grant = await Acquire(store, Stand("node-1", renewNow: doubted.SetResult));
-        await ExecuteAsync(Server.ConnectionString, $"DROP DATABASE {_name} WITH (FORCE)");
+        await Server.QueryAsync($"DROP DATABASE {_name} WITH (FORCE)");
         await doubted.Task.WaitAsync(Bound);
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant));
         Assert.Contains("the database does not exist", await Refused(NewStore(AsOwner())), StringComparison.Ordinal);
@@ -233,12 +224,12 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task Elections_of_one_name_in_two_schemas_have_a_leader_each()
     {
-        await ExecuteAsync(AsOwner(), "CREATE SCHEMA one; CREATE SCHEMA two");
+        await OwnerAsync("CREATE SCHEMA one; CREATE SCHEMA two");
         foreach (var schema in (string[])["one", "two"])
         {
             var leader = await Acquire(NewStore($"{AsOwner()};Search Path={schema}"), Stand("node-1"));
             var waiting = Acquire(NewStore($"{AsOwner()};Search Path={schema}"), Stand("node-2"));
-            await Until(async () => (long)(await ScalarAsync($"{AsOwner()};Search Path={schema}", "SELECT count(*) FROM election_waiters"))! == 1, "one waits");
+            await Until(async () => await OwnerAsync($"SELECT count(*) FROM {schema}.election_waiters") is 1L, "one waits");
             Assert.False(waiting.IsCompleted, $"two lead in the schema {schema} beside {leader.Term}");
         }
     }
@@ -246,9 +237,9 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_schema_that_is_there_takes_no_right_on_the_database()
     {
-        await ExecuteAsync(AsOwner(), $"CREATE SCHEMA own AUTHORIZATION {_name}");
+        await OwnerAsync($"CREATE SCHEMA own AUTHORIZATION {_name}");
         await Acquire(Keep(new PostgresStore(AsRole(), Clock) { Schema = "own" }), Stand("node-1"));
-        Assert.Equal("node-1", await ScalarAsync(AsOwner(), "SELECT node_id FROM own.election_terms"));
+        Assert.Equal("node-1", await OwnerAsync("SELECT node_id FROM own.election_terms"));
     }
 
     [Theory]
@@ -258,7 +249,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     {
         var store = NewStore(AsOwner());
         await store.ReleaseAsync((await Acquire(store, Stand("node-1", _lease))).Term, CancellationToken.None);
-        await ExecuteAsync(AsOwner(), loss);
+        await OwnerAsync(loss);
         await store.ReleaseAsync((await Acquire(store, Stand("node-2", _lease))).Term, CancellationToken.None);
         Assert.True((await Acquire(store, Stand("node-3", _lease))).GivenBack);
     }
@@ -267,7 +258,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     public async Task The_tables_of_an_older_version_are_enough_for_a_user_who_may_create_none()
     {
         await NewStore(AsOwner()).ListAsync(Election, CancellationToken.None);
-        await ExecuteAsync(AsOwner(), $"DROP TABLE election_waiters; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
+        await OwnerAsync($"DROP TABLE election_waiters; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
         var store = NewStore(AsRole());
         var grant = await Acquire(store, Stand("node-1"));
         var next = Acquire(NewStore(AsRole()), Stand("node-2"));
@@ -280,22 +271,8 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
 
     private string AsRole() => new NpgsqlConnectionStringBuilder(AsOwner()) { Username = _name, Password = Secret }.ConnectionString;
 
-    private async Task<string> Refused(PostgresStore store)
-    {
-        var message = (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("refused")))).Message;
-        Assert.DoesNotContain('\n', message);
-        return message;
-    }
+    private Task UntilWaitingThere(int count) => Until(
+        async () => (long)(await OwnerAsync(CountWaitingSql.Replace("$1", $"'{Election}'", StringComparison.Ordinal)))! == count, $"{count} wait in line");
 
-    private async Task<long> CountWaitingOfAsync() => (long)(await ScalarAsync(
-        AsOwner(), PostgresFacts.CountWaitingSql.Replace("$1", $"'{Election}'", StringComparison.Ordinal)))!;
-
-    private static async Task ExecuteAsync(string connectionString, string sql) => await ScalarAsync(connectionString, sql);
-
-    private static async Task<object?> ScalarAsync(string connectionString, string sql)
-    {
-        await using var source = NpgsqlDataSource.Create(connectionString);
-        await using var command = source.CreateCommand(sql);
-        return await command.ExecuteScalarAsync().WaitAsync(Bound);
-    }
+    private Task<object?> OwnerAsync(string sql) => Server.QueryAsync(sql, _name).WaitAsync(Bound);
 }

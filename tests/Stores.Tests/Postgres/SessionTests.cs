@@ -31,8 +31,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
         var endedAt = await doubted.Task.WaitAsync(Bound);
         Assert.True(endedAt >= grant.AnchoredAt + lease.ToTicksOf(Clock), "ended while its leader still trusted in it");
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant, lease));
-        await Until(async () => await AskAsync<long>(
-            "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 node-1'") == 0, "its session is gone");
+        await UntilSessionIsGone("node-1");
     }
 
     [Fact]
@@ -68,8 +67,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
         await cancelling.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Bound));
         await UntilWaiting(0);
-        await Until(async () => await AskAsync<long>(
-            "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 node-cancelled'") == 0, "its session is gone");
+        await UntilSessionIsGone("node-cancelled");
     }
 
     [Fact]

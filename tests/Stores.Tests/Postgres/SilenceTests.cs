@@ -1,6 +1,5 @@
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Workers;
-using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
@@ -38,10 +37,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server)
         var store = NewStore();
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var grant = await Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));
-        await using var other = await Source.OpenConnectionAsync();
-        await using var transaction = await other.BeginTransactionAsync();
-        await using var block = new NpgsqlCommand("LOCK TABLE election_terms, node_records IN ACCESS EXCLUSIVE MODE", other, transaction);
-        await block.ExecuteNonQueryAsync().WaitAsync(Bound);
+        await using var transaction = await LockAsync("LOCK TABLE election_terms, node_records IN ACCESS EXCLUSIVE MODE");
         long last;
         using var cadence = new PeriodicTimer(lease / 8, Clock);
         do

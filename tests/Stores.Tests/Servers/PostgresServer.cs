@@ -41,9 +41,9 @@ public sealed class PostgresServer : RealServer
     }
 
     /// <summary>The first value that a statement of a test answers.</summary>
-    public async Task<object?> QueryAsync(string sql)
+    public async Task<object?> QueryAsync(string sql, string? database = null)
     {
-        await using var source = NpgsqlDataSource.Create(ConnectionString);
+        await using var source = NpgsqlDataSource.Create(database is null ? ConnectionString : $"{ConnectionString};Database={database}");
         await using var command = source.CreateCommand(sql);
         return await command.ExecuteScalarAsync();
     }

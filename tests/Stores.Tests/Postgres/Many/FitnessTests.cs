@@ -92,6 +92,6 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
         var stores = ((string[])["one", "two"]).Select(e => (PostgresStore)provider.GetRequiredKeyedService<IElectionStore>(e)).ToList();
         Assert.Same(stores[0], stores[1]);
         var held = await Task.WhenAll(Acquire(stores[0], Stand("node-1")), Acquire(stores[1], StandFor($"{Election}-two", "node-1")));
-        Assert.All((await RenewAll(stores[0], held)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Renewed, stores[0], held);
     }
 }

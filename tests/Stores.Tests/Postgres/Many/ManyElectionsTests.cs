@@ -140,12 +140,9 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
 
     private async Task<long> CountAsync(string sql)
     {
-        await using var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Database = _user }.ConnectionString);
-        await connection.OpenAsync();
-        await using var command = new NpgsqlCommand(sql, connection);
         try
         {
-            return (long)(await command.ExecuteScalarAsync())!;
+            return (long)(await Server.QueryAsync(sql, _user))!;
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {

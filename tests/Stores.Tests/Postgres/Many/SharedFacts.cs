@@ -43,11 +43,9 @@ public abstract class SharedFacts(PostgresServer server) : PostgresFacts(server)
         WHERE locktype = 'advisory' AND granted AND objsubid = 1 AND (classid::bigint << 32 | objid::bigint) = ANY ($1)
         """, Keys(elections));
 
-    protected static async Task<Dictionary<string, RenewAnswer>> RenewAll(IElectionStore store, IEnumerable<Grant> grants, TimeSpan? lease = null)
-    {
-        var answers = await Task.WhenAll(grants.Select(async g => (g.Term.Election, Answer: await Renew(store, g, lease ?? LongLease))));
-        return answers.ToDictionary(a => a.Election, a => a.Answer);
-    }
+    /// <summary>Renews all at once, and each is answered so.</summary>
+    protected static async Task AssertAllAsync(RenewAnswer expected, IElectionStore store, IEnumerable<Grant> grants, TimeSpan? lease = null) =>
+        Assert.All(await Task.WhenAll(grants.Select(g => Renew(store, g, lease))), answer => Assert.Equal(expected, answer));
 
     protected static long[] Keys(IEnumerable<string> elections) => [.. elections.Select(SeatKey.OfOlder)];
 }

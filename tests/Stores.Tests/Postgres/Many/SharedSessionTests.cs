@@ -13,7 +13,7 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
         var (store, elections) = (NewStore(), Elections(100));
         var grants = await AcquireAll(store, elections, "node-1");
         Assert.Single(await HoldersOf(elections));
-        Assert.All((await RenewAll(store, grants)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Renewed, store, grants);
     }
 
     [Fact]
@@ -82,14 +82,10 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
         var elections = Elections(10);
         foreach (var grant in await AcquireAll(store, elections, "node-0"))
             await store.ReleaseAsync(grant.Term, CancellationToken.None);
-        await using var connection = await Source.OpenConnectionAsync();
-        await using var transaction = await connection.BeginTransactionAsync();
-        await using var keep = connection.CreateCommand();
-        keep.CommandText = $"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE";
-        await keep.ExecuteScalarAsync();
+        await using var transaction = await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
         var held = Acquire(store, StandFor(elections[0], "node-1"));
         var grants = await AcquireAll(store, elections.Skip(1), "node-1");
-        Assert.All((await RenewAll(store, grants)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Renewed, store, grants);
         Assert.False(held.IsCompleted, "it took a term whose row was locked");
         await transaction.RollbackAsync();
         await held;
@@ -102,11 +98,7 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
         var grants = await AcquireAll(one, elections, "node-1");
         var waiting = elections.Select(e => Acquire(two, StandFor(e, "node-2"))).ToArray();
         await UntilRegistered(elections);
-        await using var connection = await Source.OpenConnectionAsync();
-        await using var transaction = await connection.BeginTransactionAsync();
-        await using var keep = connection.CreateCommand();
-        keep.CommandText = $"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE";
-        await keep.ExecuteScalarAsync();
+        await using var transaction = await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
         await Task.WhenAll(grants.Select(g => one.ReleaseAsync(g.Term, CancellationToken.None).AsTask()));
         await Task.WhenAll(waiting.Skip(1)).WaitAsync(TimeSpan.FromSeconds(10));
         Assert.False(waiting[0].IsCompleted, "it took a term whose row was locked");

@@ -21,7 +21,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         var before = Clock.GetTimestamp();
         await AskAsync<long>("SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
         Print(before, await next);
-        Assert.All((await RenewAll(two, await next)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Renewed, two, await next);
         Assert.Equal(50, Doubted.Keys.Count(d => d.EndsWith("node-1", StringComparison.Ordinal)));
     }
 
@@ -54,18 +54,17 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         var next = AcquireAll(two, elections, "node-2", lease);
         await UntilRegistered(elections);
         await UntilWatched(elections);
-        Assert.All((await RenewAll(one, grants, lease)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
-        var renewedBefore = Clock.GetTimestamp();
+        await AssertAllAsync(RenewAnswer.Renewed, one, grants, lease);
         // What is renewed by now is the earliest that a leader may count from.
         var sent = Clock.GetTimestamp();
-        Assert.All((await RenewAll(one, grants, lease)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Renewed, one, grants, lease);
         process.BlackHole();
         var taken = await next;
         Assert.All(taken, t => Assert.True(t.AnchoredAt >= sent + lease.ToTicksOf(Clock), "taken while a leader still trusted in it"));
-        Print(renewedBefore, taken);
+        Print(sent, taken);
         process.Heal();
-        Assert.All((await RenewAll(one, grants, lease)).Values, a => Assert.Equal(RenewAnswer.Lost, a));
-        Assert.All((await RenewAll(two, taken, lease)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Lost, one, grants, lease);
+        await AssertAllAsync(RenewAnswer.Renewed, two, taken, lease);
     }
 
     [Fact]
@@ -118,7 +117,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         var before = Clock.GetTimestamp();
         proxy.Refuse();
         Print(before, await next);
-        Assert.All((await RenewAll(two, await next)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Renewed, two, await next);
         begun = Clock.GetTimestamp();
         await Task.WhenAll((await next).Select(g => two.ReleaseAsync(g.Term, CancellationToken.None).AsTask()));
         output.WriteLine($"released within {Since(begun).TotalMilliseconds:0} ms");
@@ -143,7 +142,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
 
         output.WriteLine($"resign to next term: median {times.Order().ElementAt(5):0.0} ms, worst {times.Max():0.0} ms");
         Assert.All(waiting.Skip(10), w => Assert.False(w.IsCompleted));
-        Assert.All((await RenewAll(one, grants.Skip(10))).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Renewed, one, grants.Skip(10));
     }
 
     private void Print(long before, IReadOnlyCollection<Grant> taken)
