@@ -49,7 +49,7 @@ public sealed class ComposeTests
         Assert.DoesNotContain(started.Values.SelectMany(w => w.Errors), l => l.Contains("HTTP_PORTS", StringComparison.Ordinal));
 
         WorkerProcess Start(string worker) => processes.Own(ContainerProcess.Start(
-            Path.Combine(SourceFolder.Root, "artifacts", "publish", "Workers", Command.Configuration), "Workers.dll", 0,
+            Path.Combine(SourceFolder.Root, "artifacts", "publish", "Workers", Command.Configuration), "Workers.dll",
             file.Environment(worker, postgres.Password).ToDictionary(v => v.Key, v =>
                 // The one name that only the network of the containers knows.
                 v.Value.Replace("Host=postgres;", $"Host=127.0.0.1;Port={postgres.Port};", StringComparison.Ordinal))));

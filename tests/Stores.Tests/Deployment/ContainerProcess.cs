@@ -17,14 +17,14 @@ internal static class ContainerProcess
         cd /mnt && exec setpriv --reuid=1654 --regid=1654 --clear-groups --no-new-privs "$@"
         """;
 
-    public static WorkerProcess Start(string folder, string program, int port, IReadOnlyDictionary<string, string> environment)
+    public static WorkerProcess Start(string folder, string program,  IReadOnlyDictionary<string, string> environment)
     {
         var info = Environment.IsPrivilegedProcess && OperatingSystem.IsLinux()
             ? new ProcessStartInfo("unshare", ["--mount", "sh", "-c", Arrange, "sh", folder, "dotnet", program])
             : new ProcessStartInfo("dotnet", [program]) { WorkingDirectory = folder };
         info.Environment.Clear();
         info.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
-        info.Environment["ASPNETCORE_HTTP_PORTS"] = $"{port}";
+        info.Environment["ASPNETCORE_HTTP_PORTS"] = "0";
         return new WorkerProcess(info, environment.Select(v => $"{v.Key}={v.Value}"));
     }
 }

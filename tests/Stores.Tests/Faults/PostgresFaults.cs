@@ -77,11 +77,8 @@ internal static class PostgresFaults
     /// <summary>Those who wait, without the last in rank.</summary>
     private static async Task<IReadOnlyList<Node>> AllButLastAsync(Strike strike)
     {
-        for (var end = RunClock.Now + strike.Lease * 10; await On(strike).AskAsync<long>("SELECT count(*) FROM election_waiters") < strike.Followers.Count; await Task.Delay(10))
-        {
-            if (RunClock.Now > end)
-                throw new TimeoutException($"Not all wait: {strike.Cluster.Text()}");
-        }
+        await Wait.UntilAsync(
+            async () => await On(strike).AskAsync<long>("SELECT count(*) FROM election_waiters") >= strike.Followers.Count, "all wait", strike.Cluster.Text, strike.Lease * 10);
 
         return [.. strike.Followers.OrderBy(f => f.NodeId, StringComparer.Ordinal).SkipLast(1)];
     }

@@ -9,7 +9,6 @@ internal sealed class Strike
 {
     private readonly Fault _fault;
     private readonly bool _again;
-    private readonly TimeSpan _beganAt = RunClock.Now;
 
     private Strike(Cluster cluster, Fault fault, Node leader, Random random, bool again)
     {
@@ -45,60 +44,48 @@ internal sealed class Strike
     public TimeSpan? Gap { get; private set; }
 
     /// <summary>When it began.</summary>
-    public TimeSpan BeganAt => _beganAt;
+    public TimeSpan BeganAt { get; } = RunClock.Now;
 
     /// <summary>Why it says nothing and has to be struck once more, such as that the machine was busy when something was late; null where it counts.</summary>
     public string? Inconclusive { get; private set; }
 
+    private TimeSpan Bound => _fault.BoundOn(Cluster.Ground.Store, Lease);
+
     public static async Task<Strike> BeginAsync(Cluster cluster, Fault fault, Random random, bool again = false) =>
         new(cluster, fault, await cluster.SettledAsync(), random, again);
-
-    public Task RunAsync() => _fault.Run(this);
 
     /// <summary>
     /// Runs it and restores the cluster; where the machine spoilt it, a second time, which counts whatever the machine does.
     /// </summary>
     public async Task<Strike> RunToRestAsync()
     {
-        await RunAsync();
+        await _fault.Run(this);
         await Cluster.RestoreAsync();
         if (Inconclusive is null)
             return this;
         var again = await BeginAsync(Cluster, _fault, Random, again: true);
-        await again.RunAsync();
+        await _fault.Run(again);
         await Cluster.RestoreAsync();
         return again;
     }
 
     /// <summary>Somebody has to lead in another term, within the fault's bound.</summary>
-    public async Task<Reign> NextTermAsync(TimeSpan since)
-    {
-        var (next, after, late) = await Cluster.LedAgainAsync(_fault.Name, since, _fault.BoundOn(Cluster.Ground.Store, Lease), Term);
-        Judge(since, next.Start, late);
-        Measured(next, after);
-        return next;
-    }
+    public Task<Reign> NextTermAsync(TimeSpan since) => LedAgainAsync(since, exceptTerm: Term);
 
     /// <summary>
     /// Somebody has to lead, in whichever term, within the fault's bound. What is left of the old leader's trust is no
     /// recovery: its term counts when it goes on for a lease.
     /// </summary>
-    public async Task<Reign> SomebodyAsync(TimeSpan since)
-    {
-        var (next, after, late) = await Cluster.LedAgainAsync(_fault.Name, since, _fault.BoundOn(Cluster.Ground.Store, Lease), oldTerm: Term);
-        Judge(since, next.Start, late);
-        Measured(next, after);
-        return next;
-    }
+    public Task<Reign> SomebodyAsync(TimeSpan since) => LedAgainAsync(since, oldTerm: Term);
 
     /// <summary>The term has to go on: its leader still leads in it, for a while longer.</summary>
     public async Task SameTermAsync()
     {
         var since = RunClock.Now;
-        var (next, _, late) = await Cluster.LedAgainAsync(_fault.Name, since, _fault.BoundOn(Cluster.Ground.Store, Lease));
+        var (next, _, late) = await Cluster.LedAgainAsync(_fault.Name, since, Bound);
         // A leader that was not run in time has to give up.
         var lost = $"{_fault.Name}: the term {Term} of {Leader.Label} was lost, {next.Process} leads in {next.Term}";
-        Judge(_beganAt, since, next.Term == Term ? late : lost, spoiltBy: Lease / 10);
+        Judge(BeganAt, since, next.Term == Term ? late : lost, spoiltBy: Lease / 10);
     }
 
     /// <summary>What was late is on record, unless the machine made it so: then the strike has to be repeated, once.</summary>
@@ -141,14 +128,17 @@ internal sealed class Strike
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"led again after {Recovery?.TotalMilliseconds:0} ms (bound {_fault.BoundOn(Cluster.Ground.Store, Lease).TotalMilliseconds:0}), nobody led for {Gap?.TotalMilliseconds:0} ms; {Cluster.Recording.Samples} answers, {Cluster.Recording.Writes} reads of the register so far");
+        $"led again after {Recovery?.TotalMilliseconds:0} ms (bound {Bound.TotalMilliseconds:0}), nobody led for {Gap?.TotalMilliseconds:0} ms; {Cluster.Recording.Samples} answers, {Cluster.Recording.Writes} reads of the register so far");
 
-    private void Measured(Reign next, TimeSpan after)
+    private async Task<Reign> LedAgainAsync(TimeSpan since, long exceptTerm = 0, long oldTerm = 0)
     {
+        var (next, after, late) = await Cluster.LedAgainAsync(_fault.Name, since, Bound, exceptTerm, oldTerm);
+        Judge(since, next.Start, late);
         Recovery = after;
         if (next.Term == Term)
-            return;
+            return next;
         var last = Cluster.Recording.Reigns.Where(r => r.Term < next.Term && r.LastSure > TimeSpan.MinValue).MaxBy(r => r.Term);
         Gap = last is null || next.Start < last.LastSure ? TimeSpan.Zero : next.Start - last.LastSure;
+        return next;
     }
 }

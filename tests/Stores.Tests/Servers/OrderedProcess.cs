@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Threading.Channels;
 
@@ -7,12 +6,10 @@ namespace AspireElection.Stores.Tests.Servers;
 /// <summary>A program that takes orders, a line each, and answers with lines that begin with a word.</summary>
 internal abstract class OrderedProcess : IAsyncDisposable
 {
-    private const int ErrorsKept = 20;
-
     private readonly string _name;
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly List<string> _passedOver = [];
-    private readonly ConcurrentQueue<string> _errors = new();
+    private readonly LastLines _errors = new();
 
     protected OrderedProcess(string name, ProcessStartInfo info)
     {
@@ -20,7 +17,7 @@ internal abstract class OrderedProcess : IAsyncDisposable
         info.RedirectStandardInput = info.RedirectStandardOutput = info.RedirectStandardError = true;
         Process = Process.Start(info)!;
         Process.OutputDataReceived += (_, line) => _ = line.Data is null ? _lines.Writer.TryComplete() : _lines.Writer.TryWrite(line.Data);
-        Process.ErrorDataReceived += (_, line) => Remember(line.Data);
+        Process.ErrorDataReceived += (_, line) => _errors.Add(line.Data);
         Process.BeginOutputReadLine();
         Process.BeginErrorReadLine();
     }
@@ -65,7 +62,7 @@ internal abstract class OrderedProcess : IAsyncDisposable
         }
         catch (Exception exception) when (exception is OperationCanceledException or ChannelClosedException)
         {
-            throw new TimeoutException($"{_name} does not say '{word}': {string.Join(' ', _errors)}", exception);
+            throw new TimeoutException($"{_name} does not say '{word}': {_errors}", exception);
         }
     }
 
@@ -78,13 +75,4 @@ internal abstract class OrderedProcess : IAsyncDisposable
     }
 
     private static bool Says(string line, string word) => line.Split(' ', 2)[0] == word;
-
-    private void Remember(string? line)
-    {
-        if (line is null)
-            return;
-        _errors.Enqueue(line);
-        while (_errors.Count > ErrorsKept)
-            _errors.TryDequeue(out _);
-    }
 }

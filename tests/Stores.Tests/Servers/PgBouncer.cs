@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
 using AspireElection.Tests.Machine;
@@ -30,7 +29,7 @@ public sealed class PgBouncer : IAsyncDisposable
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
     private readonly PostgresServer _server;
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly LastLines _log = new();
     private readonly string _folder = ServerFolder.Choose("pgbouncer");
     private readonly int _port = LoopbackPort.Free();
     private readonly bool _roundRobin;
@@ -94,8 +93,8 @@ public sealed class PgBouncer : IAsyncDisposable
             RedirectStandardError = true,
         };
         _process = Process.Start(info)!;
-        _process.OutputDataReceived += (_, line) => Remember(line.Data);
-        _process.ErrorDataReceived += (_, line) => Remember(line.Data);
+        _process.OutputDataReceived += (_, line) => _log.Add(line.Data);
+        _process.ErrorDataReceived += (_, line) => _log.Add(line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
         await UntilItAnswersAsync();
@@ -148,13 +147,6 @@ public sealed class PgBouncer : IAsyncDisposable
                 await Task.Delay(TimeSpan.FromMilliseconds(20), limit.Token);
             }
         }
-        throw new InvalidOperationException($"pgbouncer did not start:\n{string.Join('\n', _log)}");
-    }
-
-    private void Remember(string? line)
-    {
-        if (line is null) return;
-        _log.Enqueue(line);
-        while (_log.Count > 50) _log.TryDequeue(out _);
+        throw new InvalidOperationException($"pgbouncer did not start:\n{_log}");
     }
 }

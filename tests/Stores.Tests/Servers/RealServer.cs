@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
 using AspireElection.Tests.Machine;
@@ -11,7 +10,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime, IAsyncDisposab
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
     private readonly LocalServer _server;
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly LastLines _log = new();
     private FileStream? _inUse;
     private Process? _process;
     private bool _frozen;
@@ -44,7 +43,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime, IAsyncDisposab
             StartProcess();
             if (await AnswersAsync(limit.Token)) return;
             // A server that was killed a moment ago may not have let go of its port or its memory yet.
-            if (attempt == 3) throw new InvalidOperationException($"The server did not start:\n{string.Join('\n', _log)}");
+            if (attempt == 3) throw new InvalidOperationException($"The server did not start:\n{_log}");
         }
     }
 
@@ -117,17 +116,10 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime, IAsyncDisposab
         };
         foreach ((string name, string value) in _server.Variables) info.Environment[name] = value;
         _process = Process.Start(info)!;
-        _process.OutputDataReceived += (_, line) => Remember(line.Data);
-        _process.ErrorDataReceived += (_, line) => Remember(line.Data);
+        _process.OutputDataReceived += (_, line) => _log.Add(line.Data);
+        _process.ErrorDataReceived += (_, line) => _log.Add(line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
-    }
-
-    private void Remember(string? line)
-    {
-        if (line is null) return;
-        _log.Enqueue(line);
-        while (_log.Count > 50) _log.TryDequeue(out _);
     }
 
     private async Task<bool> AnswersAsync(CancellationToken limit)

@@ -30,13 +30,6 @@ internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<No
     /// <summary>Starts it, anew where it had run before.</summary>
     public async Task StartAsync()
     {
-        await BeginAsync();
-        await Process.ListensAsync();
-    }
-
-    /// <summary>Starts it and waits for nothing.</summary>
-    public async Task BeginAsync()
-    {
         if (_process is { } before)
         {
             _process = null;
@@ -45,6 +38,7 @@ internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<No
 
         var (info, variables) = start(this);
         _process = new NodeProcess($"{label}#{++_life}", info, variables, recording);
+        await _process.ListensAsync();
     }
 
     public async ValueTask DisposeAsync()

@@ -17,7 +17,6 @@ internal sealed class NodeProcess : IAsyncDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 1 }) { Timeout = Timeout.InfiniteTimeSpan };
     private volatile ElectionAnswer? _last;
     private Task _asking = Task.CompletedTask;
-    private bool _expectedToEnd;
 
     public NodeProcess(string name, ProcessStartInfo info, IEnumerable<string> variables, Recording recording)
     {
@@ -36,7 +35,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     public bool HasEnded => _process.HasEnded;
 
     /// <summary>It was told to end, and may not have done so yet.</summary>
-    public bool IsToEnd => _expectedToEnd;
+    public bool IsToEnd { get; private set; }
 
     public ProcessSize? Size => ProcessSize.Of(_process.Id);
 
@@ -59,14 +58,14 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>When the signal was sent.</summary>
     public TimeSpan Kill()
     {
-        _expectedToEnd = true;
+        IsToEnd = true;
         return Stopped(Send(Signal.Kill));
     }
 
     /// <summary>When the signal was sent.</summary>
     public TimeSpan Terminate()
     {
-        _expectedToEnd = true;
+        IsToEnd = true;
         return Send(Signal.Terminate);
     }
 
@@ -107,7 +106,7 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _expectedToEnd = true;
+        IsToEnd = true;
         await _ending.CancelAsync();
         if (!HasEnded)
             Kill();
@@ -179,7 +178,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             await Task.Delay(pause);
         }
 
-        if (HasEnded && !_expectedToEnd)
+        if (HasEnded && !IsToEnd)
             _recording.Found(RunClock.Now, string.Create(CultureInfo.InvariantCulture, $"{Name} ended by itself: {string.Join(' ', Errors.TakeLast(5))}"));
     }
 }

@@ -51,7 +51,7 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
     private async Task SoakAsync(string store, TimeSpan end)
     {
         await using var cluster = await Cluster.StartAsync(store, Lease, nodes: 4);
-        var faults = FaultTable.All.Where(f => f.Weight > 0 && f.Stores.Contains(store)).SelectMany(f => Enumerable.Repeat(f, f.Weight)).ToArray();
+        var faults = FaultTable.All.Where(f =>  f.Stores.Contains(store)).SelectMany(f => Enumerable.Repeat(f, f.Weight)).ToArray();
         var told = RunClock.Now;
         var changesBefore = Changes;
         var wiped = false;

@@ -30,7 +30,7 @@ internal static class SoakReport
         Line(text, $"|---|---|---:|---:|---:|---:|---:|---:|");
         foreach (var f in soak.Figures.OrderBy(f => f.Store).ThenByDescending(f => f.Strikes))
         {
-            var bound = f.Fault.Bound(f.Store, StoreCluster.Lease).TotalMilliseconds;
+            var bound = f.Fault.BoundOn(f.Store, StoreCluster.Lease).TotalMilliseconds;
             Line(text, $"| {f.Store} | {f.Fault.Name} | {f.Strikes} | {Median(f.Gaps)} | {Worst(f.Gaps)} | {Median(f.Recoveries)} | {Worst(f.Recoveries)} | {bound:0} |");
         }
 

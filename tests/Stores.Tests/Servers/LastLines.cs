@@ -1,0 +1,24 @@
+using System.Collections.Concurrent;
+
+namespace AspireElection.Stores.Tests.Servers;
+
+/// <summary>What a program printed last, for the message of a test that failed.</summary>
+internal sealed class LastLines
+{
+    private const int Kept = 50;
+
+    private readonly ConcurrentQueue<string> _lines = new();
+
+    public void Add(string? line)
+    {
+        if (line is null)
+            return;
+        _lines.Enqueue(line);
+        while (_lines.Count > Kept)
+            _lines.TryDequeue(out _);
+    }
+
+    public void Clear() => _lines.Clear();
+
+    public override string ToString() => string.Join('\n', _lines);
+}
