@@ -15,7 +15,7 @@ public sealed class DeadlineThreadTests
         var thread = new DeadlineThread(_clock);
         var deadline = _clock.After(TimeSpan.FromMilliseconds(50));
         var fired = new TaskCompletionSource<(long At, bool OnPool)>();
-        thread.Watch(new Deadline(() => deadline, () => fired.SetResult((_clock.GetTimestamp(), Thread.CurrentThread.IsThreadPoolThread))), Slice);
+        thread.Watch(new Deadline(deadline, () => fired.SetResult((_clock.GetTimestamp(), Thread.CurrentThread.IsThreadPoolThread))), Slice);
         var (at, onPool) = await fired.Task.WaitAsync(Bound);
         Assert.True(at >= deadline);
         Assert.False(onPool);
@@ -26,12 +26,11 @@ public sealed class DeadlineThreadTests
     {
         var thread = new DeadlineThread(_clock);
         var (first, second) = (new TaskCompletionSource<long>(), new TaskCompletionSource<long>());
-        // Far enough to be moved in time on a busy machine.
-        var moved = _clock.After(TimeSpan.FromMilliseconds(300));
+        var early = _clock.After(TimeSpan.FromMilliseconds(300));
         var middle = _clock.After(TimeSpan.FromMilliseconds(400));
-        thread.Watch(new Deadline(() => moved, () => second.SetResult(_clock.GetTimestamp())), Slice);
-        thread.Watch(new Deadline(() => middle, () => first.SetResult(_clock.GetTimestamp())), Slice);
-        moved = _clock.After(TimeSpan.FromMilliseconds(500));
+        var moved = _clock.After(TimeSpan.FromMilliseconds(500));
+        thread.Watch(new Deadline(early, () => second.SetResult(_clock.GetTimestamp()), movedTo: moved), Slice);
+        thread.Watch(new Deadline(middle, () => first.SetResult(_clock.GetTimestamp())), Slice);
         Assert.True(await first.Task.WaitAsync(Bound) >= middle);
         Assert.True(await second.Task.WaitAsync(Bound) >= moved);
     }
@@ -44,9 +43,8 @@ public sealed class DeadlineThreadTests
         var end = _clock.After(TimeSpan.FromMilliseconds(400));
         var done = new TaskCompletionSource();
         var deadline = _clock.After(TimeSpan.FromMilliseconds(300));
-        thread.Watch(new Deadline(() => deadline, () => fired = true), Slice);
-        thread.Watch(new Deadline(() => end, done.SetResult), Slice);
-        deadline = long.MinValue;
+        thread.Watch(new Deadline(deadline, () => fired = true, movedTo: long.MinValue), Slice);
+        thread.Watch(new Deadline(end, done.SetResult), Slice);
         await done.Task.WaitAsync(Bound);
         Assert.False(fired);
     }
@@ -104,9 +102,12 @@ public sealed class DeadlineThreadTests
         }
     }
 
-    private sealed class Deadline(Func<long> at, Action due) : IDeadline
+    /// <summary>One that is moved does so as soon as it is watched, so that no busy machine can be too late for that.</summary>
+    private sealed class Deadline(long at, Action due, long? movedTo = null) : IDeadline
     {
-        public long EndDueAt => at();
+        private bool _isWatched;
+
+        public long EndDueAt => Interlocked.Exchange(ref _isWatched, true) ? movedTo ?? at : at;
 
         public void EndOnTime() => due();
     }
