@@ -279,12 +279,7 @@ public sealed class ObservingTests
     [Fact]
     public void Members_that_a_store_only_remembers_are_no_answer_of_its_server() => SimulatedWorld.Run(async world =>
     {
-        var nodes = new Nodes(world);
-        await nodes.LeaderAsync("node-1");
-        var (candidate, way) = nodes.New("node-2");
-        way.OnObserve = _ => NothingAsync();
-        await candidate.StartAsync();
-        await world.PassAsync(Nodes.Lease * 3);
+        var (candidate, way) = await DeafFollowerAsync(world);
         var took = candidate.Snapshot().StoreRoundTrip;
         Assert.NotNull(took);
         way.Recalls = _ => new RecalledMembers(candidate.Members);
@@ -300,12 +295,7 @@ public sealed class ObservingTests
     [Fact]
     public void A_store_that_stands_still_is_noticed_before_a_question_of_a_whole_lease_has_failed() => SimulatedWorld.Run(async world =>
     {
-        var nodes = new Nodes(world);
-        await nodes.LeaderAsync("node-1");
-        var (candidate, way) = nodes.New("node-2");
-        way.OnObserve = _ => NothingAsync();
-        await candidate.StartAsync();
-        await world.PassAsync(Nodes.Lease * 3);
+        var (candidate, way) = await DeafFollowerAsync(world);
         Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
         way.StandsStill = true;
         await world.PassAsync(Nodes.Lease * 1.5);
@@ -346,6 +336,18 @@ public sealed class ObservingTests
         Assert.False(held.IsTrusted);
         Assert.True(follower.Leadership!.Token > held.Token);
     });
+
+    /// <summary>One that has stood for three leases, and hears of its store by the answers to its heartbeats alone.</summary>
+    private static async Task<(Candidate Candidate, InterceptedStore Way)> DeafFollowerAsync(SimulatedWorld world)
+    {
+        var nodes = new Nodes(world);
+        await nodes.LeaderAsync("node-1");
+        var (candidate, way) = nodes.New("node-2");
+        way.OnObserve = _ => NothingAsync();
+        await candidate.StartAsync();
+        await world.PassAsync(Nodes.Lease * 3);
+        return (candidate, way);
+    }
 
     /// <summary>A watch over which nothing comes.</summary>
     private static async IAsyncEnumerable<Sighting> NothingAsync()

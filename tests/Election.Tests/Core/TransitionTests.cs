@@ -18,9 +18,7 @@ public sealed class TransitionTests
     {
         var nodes = new Nodes(world);
         var (first, second) = (New(world, nodes, "node-1", drain: TimeSpan.FromMilliseconds(300)), New(world, nodes, "node-2"));
-        var before = await first.Candidate.UntilLeadingAsync();
-        await second.Candidate.StartAsync();
-        await world.PassAsync(Soon);
+        var before = await LeadAndFollowAsync(world, first.Candidate, second.Candidate);
         await first.Candidate.ResignAsync();
         await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second leads");
         await world.PassAsync(Soon);
@@ -41,9 +39,7 @@ public sealed class TransitionTests
     {
         var nodes = new Nodes(world);
         var (first, second) = (New(world, nodes, "node-1"), New(world, nodes, "node-2"));
-        await first.Candidate.UntilLeadingAsync();
-        await second.Candidate.StartAsync();
-        await world.PassAsync(Soon);
+        await LeadAndFollowAsync(world, first.Candidate, second.Candidate);
         if (reason == "stopped")
             await first.Candidate.StopAsync();
         else
@@ -74,9 +70,7 @@ public sealed class TransitionTests
             second.Way.OnAcquire = async acquire => await acquire() with { GivenBack = null };
         }
 
-        await first.Candidate.UntilLeadingAsync();
-        await second.Candidate.StartAsync();
-        await world.PassAsync(Soon);
+        await LeadAndFollowAsync(world, first.Candidate, second.Candidate);
         first.Way.Away = new StoreUnavailableException("away");
         await world.UntilAsync(() => second.Candidate.IsLeader, Nodes.Lease * 2, "the second leads");
         await world.PassAsync(Soon);
@@ -96,9 +90,7 @@ public sealed class TransitionTests
         var nodes = new Nodes(world);
         using var log = new KeptLog(LogLevel.Warning);
         var (first, second) = (New(world, nodes, "node-1", log: log), New(world, nodes, "node-2", log: log));
-        await first.Candidate.UntilLeadingAsync();
-        await second.Candidate.StartAsync();
-        await world.PassAsync(Soon);
+        await LeadAndFollowAsync(world, first.Candidate, second.Candidate);
         await first.Candidate.ResignAsync();
         await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second leads");
         await world.PassAsync(Nodes.Lease * 2);
@@ -127,9 +119,7 @@ public sealed class TransitionTests
             var grant = await acquire();
             return standsStill ? throw away : grant;
         };
-        var before = await first.Candidate.UntilLeadingAsync();
-        await second.Candidate.StartAsync();
-        await world.PassAsync(Soon);
+        var before = await LeadAndFollowAsync(world, first.Candidate, second.Candidate);
         first.Way.Away = away;
         standsStill = true;
         await world.PassAsync(Nodes.Lease * 1.7);
@@ -237,6 +227,14 @@ public sealed class TransitionTests
         Assert.InRange(all.Count, Transition.Kept / 2, Transition.Kept);
         Assert.All(all.Zip(all.Skip(1)), pair => Assert.Equal((pair.First.Term, "resigned"), (pair.Second.PreviousTerm, pair.Second.Reason)));
     }, TimeSpan.FromHours(10));
+
+    private static async Task<Leadership> LeadAndFollowAsync(SimulatedWorld world, Candidate leader, Candidate follower)
+    {
+        var held = await leader.UntilLeadingAsync();
+        await follower.StartAsync();
+        await world.PassAsync(Soon);
+        return held;
+    }
 
     private static async Task<(Transition First, Transition Second)> TwoAsync(Nodes nodes)
     {

@@ -19,7 +19,7 @@ public sealed class CrowdPageTests(ITestOutputHelper output) : PageFacts
         for (var i = 0; i < 250; i++)
             await JoinAsync($"n{i:000}", i < 16 ? asked.Address : notAsked.Address);
         var dashboard = await AdminDashboardAsync();
-        var version = Regex.Escape((await worker.JsonAsync("/election"))[0].GetProperty("version").GetString()!);
+        var version = Regex.Escape((await worker.ElectionAsync()).GetProperty("version").GetString()!);
         const string why = "It is not asked: only leaders and the first 16 members of an election are, 64 in all";
         await Wait.UntilAsync(
             async () => await dashboard.PageAsync("Members <span class=\"count\">251</span>", "… and 50 more") is var page

@@ -66,12 +66,10 @@ public sealed class DrillPageTests : PageFacts
         Assert.Equal(HttpStatusCode.BadRequest, (await operatorOfAll.SendAsync("resign", host: "elsewhere.example")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await operatorOfAll.SendAsync("explode")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await operatorOfAll.SendAsync("resign", node: "n1#another life")).Status);
-        using var foreign = new HttpRequestMessage(HttpMethod.Get, $"/admin?token={PageToken}") { Headers = { Host = "elsewhere.example" } };
-        using var refused = await operatorOfAll.Http.SendAsync(foreign);
-        Assert.Equal(HttpStatusCode.BadRequest, refused.StatusCode);
+        Assert.Equal(HttpStatusCode.BadRequest, await operatorOfAll.Http.StatusAsync($"/admin?token={PageToken}", "elsewhere.example"));
 
         Assert.DoesNotContain(NoDrill, await dashboard.PageAsync("All is well: n1 has led"), StringComparison.Ordinal);
-        Assert.True((await worker.JsonAsync("/election"))[0].GetProperty("isLeader").GetBoolean());
+        Assert.True((await worker.ElectionAsync()).GetProperty("isLeader").GetBoolean());
     }
 
     [Fact]

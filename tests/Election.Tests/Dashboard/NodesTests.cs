@@ -20,7 +20,7 @@ public sealed class NodesTests : PageFacts
         await JoinAsync("n1", $"{worker.Http.BaseAddress}");
 
         var dashboard = await DashboardAsync();
-        var version = Regex.Escape((await worker.JsonAsync("/election"))[0].GetProperty("version").GetString()!);
+        var version = Regex.Escape((await worker.ElectionAsync()).GetProperty("version").GetString()!);
         // A busy machine may answer one question too late: what is shown after the next one counts.
         string[] wanted =
         [

@@ -18,7 +18,7 @@ public sealed class PageTests : PageFacts
         var page = await dashboard.PageAsync(
             [.. jobs, "All is well: n1 has led leader-election-demo since", "Members <span class=\"count\">2</span>", "data-state=\"skipped\"", "data-state=\"waiting\""]);
 
-        var term = (await first.JsonAsync("/election"))[0].GetProperty("term").GetInt64();
+        var term = (await first.ElectionAsync()).GetProperty("term").GetInt64();
         Assert.Contains($"<span class=\"value number\"><span class=\"term\" title=\"{term}\" data-term=\"{term}\">&#x2026;{term % 10_000:0000}</span>", page, StringComparison.Ordinal);
         Assert.Contains("<span class=\"name\">n1</span>", page, StringComparison.Ordinal);
         Assert.Contains("data-role=\"leader\">leader</span>", page, StringComparison.Ordinal);
@@ -59,16 +59,9 @@ public sealed class PageTests : PageFacts
     public async Task A_page_of_somebody_else_is_refused_by_its_host()
     {
         var dashboard = await DashboardAsync();
-        Assert.Equal(HttpStatusCode.BadRequest, await AskAsync("/", "elsewhere.example"));
-        Assert.Equal(HttpStatusCode.BadRequest, await AskAsync("/live", "elsewhere.example"));
-        Assert.Equal(HttpStatusCode.OK, await AskAsync("/", "localhost"));
-
-        async Task<HttpStatusCode> AskAsync(string path, string host)
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Get, path) { Headers = { Host = host } };
-            using var answer = await dashboard.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-            return answer.StatusCode;
-        }
+        Assert.Equal(HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/", "elsewhere.example"));
+        Assert.Equal(HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/live", "elsewhere.example"));
+        Assert.Equal(HttpStatusCode.OK, await dashboard.Http.StatusAsync("/", "localhost"));
     }
 
     [Fact]

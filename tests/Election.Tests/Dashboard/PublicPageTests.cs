@@ -27,7 +27,7 @@ public sealed class PublicPageTests : PageFacts
         var worker = await LeaderAsync();
         await JoinAsync("other", $"http://localhost:{worker.Http.BaseAddress!.Port}");
         var dashboard = await StartAsync("DASHBOARD_WORKER_HOSTS=127.0.0.0/8");
-        var version = (await worker.JsonAsync("/election"))[0].GetProperty("version").GetString();
+        var version = (await worker.ElectionAsync()).GetProperty("version").GetString();
         await dashboard.PageAsync(
             "It asks the workers at 127.0.0.0/8 for", $"data-fact=\"version\">{version}</span>", "It is not asked: DASHBOARD_WORKER_HOSTS does not allow its host");
     }
@@ -45,10 +45,7 @@ public sealed class PublicPageTests : PageFacts
     public async Task It_is_known_by_its_addresses_and_by_the_names_that_were_given(string host, bool known)
     {
         var dashboard = await StartAsync("DASHBOARD_HOSTS=elections.example.org,*.inner.example");
-        using var request = new HttpRequestMessage(HttpMethod.Get, "/health");
-        request.Headers.TryAddWithoutValidation("Host", host);
-        using var answer = await dashboard.Http.SendAsync(request);
-        Assert.Equal(known ? HttpStatusCode.OK : HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Equal(known ? HttpStatusCode.OK : HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/health", host));
     }
 
     [Theory]

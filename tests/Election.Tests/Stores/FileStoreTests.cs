@@ -28,11 +28,11 @@ public sealed class FileStoreTests : FolderFixture
     public async Task What_a_dead_creator_left_keeps_the_seat_for_one_lease(string left)
     {
         Directory.CreateDirectory(SeatFolder);
-        File.WriteAllText(Path.Combine(SeatFolder, $"{7:D16}.term"), left);
+        File.WriteAllText(TermFile(7), left);
         var began = BootClock.Instance.GetTimestamp();
         var grant = await Campaign(NewStore(), Stand("node-1", lease: TimeSpan.FromSeconds(0.3))).WaitAsync(Bound);
         Assert.True(BootClock.Instance.GetElapsedTime(began, grant.AnchoredAt) >= TimeSpan.FromSeconds(0.3));
-        Assert.True(File.Exists(Path.Combine(SeatFolder, $"{8:D16}.term")));
+        Assert.True(File.Exists(TermFile(8)));
     }
 
     /// <summary>The type is injected: no such file system can be mounted here.</summary>
@@ -76,7 +76,7 @@ public sealed class FileStoreTests : FolderFixture
         var leader = await Campaign(one, Stand("node-1", lease: TimeSpan.FromSeconds(3600))).WaitAsync(Bound);
         // It looks again after minutes only: what it knows in time it was told.
         var waiting = Campaign(two, Stand("node-2", lease: TimeSpan.FromSeconds(3600)));
-        await Until(() => Directory.GetFiles(SeatFolder, "*.waiter").Length == 1, "in line");
+        await UntilWaiting(1);
         await one.ReleaseAsync(leader.Term, default);
         await waiting.WaitAsync(Bound);
     }
@@ -89,7 +89,7 @@ public sealed class FileStoreTests : FolderFixture
         var dead = Path.Combine(SeatFolder, "0000000000~node-0~0~1.1.waiter");
         File.WriteAllText(dead, string.Empty);
         var waiting = Campaign(NewStore(), Stand("node-2"));
-        await Until(() => Directory.GetFiles(SeatFolder, "*.waiter").Length == 2, "in line");
+        await UntilWaiting(2);
         var released = BootClock.Instance.GetTimestamp();
         await store.ReleaseAsync(leader.Term, default);
         Assert.Equal("node-2", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
@@ -105,7 +105,7 @@ public sealed class FileStoreTests : FolderFixture
         using var hanging = new FileStream(
             Path.Combine(SeatFolder, "0000000000~node-0~0~1.1.waiter"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
         var waiting = Campaign(NewStore(), Stand("node-2"));
-        await Until(() => Directory.GetFiles(SeatFolder, "*.waiter").Length == 2, "in line");
+        await UntilWaiting(2);
         var released = BootClock.Instance.GetTimestamp();
         await store.ReleaseAsync(leader.Term, default);
         var grant = await waiting.WaitAsync(Bound);
@@ -122,9 +122,9 @@ public sealed class FileStoreTests : FolderFixture
             RetryPeriod = TimeSpan.FromMilliseconds(50),
         };
         var waiting = Campaign(NewStore(), knowing);
-        await Until(() => Directory.GetFiles(SeatFolder, "*.waiter").Length == 1, "in line");
+        await UntilWaiting(1);
         Directory.Move(Layout.Root, Path.Combine(Folder, "wiped"));
-        await Until(() => Directory.Exists(SeatFolder) && Directory.GetFiles(SeatFolder, "*.waiter").Length == 1, "in line again");
+        await UntilWaiting(1);
         // It knows of the term that the folder lost, so the seat is taken by one that does not. That this one gives it back says nothing of the first.
         var end = Assert.Single(knowing.KnownTerms).EndsAt;
         var ignorant = await Campaign(store, Stand("node-3")).WaitAsync(Bound);
@@ -186,7 +186,7 @@ public sealed class FileStoreTests : FolderFixture
         await Campaign(NewStore(), Stand("node-1")).WaitAsync(Bound);
         var store = NewStore();
         var waiting = Campaign(store, Stand("node-2"));
-        await Until(() => Directory.GetFiles(SeatFolder, "*.waiter").Length == 1, "in line");
+        await UntilWaiting(1);
         await store.DisposeAsync();
         await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Bound));
         Assert.Empty(Directory.GetFiles(SeatFolder, "*.waiter"));

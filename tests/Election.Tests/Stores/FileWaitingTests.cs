@@ -24,7 +24,7 @@ public sealed class FileWaitingTests : FolderFixture
             {
                 RetryPeriod = TimeSpan.FromMilliseconds(50),
             });
-            await Until(() => Directory.GetFiles(SeatFolder, "*.waiter").Length == 1, "in line");
+            await UntilWaiting(1);
             await store.ReleaseAsync(leader.Term, default);
             Assert.Equal("node-2", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
             Assert.True(await next.WaitAsync(Bound));
@@ -60,7 +60,7 @@ public sealed class FileWaitingTests : FolderFixture
         File.Delete(LastTerm());
         await Campaign(two, Stand("node-2", lease: TimeSpan.FromSeconds(1)));
         var written = BootClock.Instance.GetTimestamp();
-        await File.WriteAllTextAsync(Term(NumberOf(LastTerm()) + 2), heldUp.Replace("\"version\":1", "\"version\":2", StringComparison.Ordinal));
+        await File.WriteAllTextAsync(TermFile(NumberOf(LastTerm()) + 2), heldUp.Replace("\"version\":1", "\"version\":2", StringComparison.Ordinal));
         var next = await Campaign(one, old).WaitAsync(Bound);
         Assert.True(next.AnchoredAt >= written + lease.ToTicksOf(BootClock.Instance), "it took the seat beside its living holder");
     }
@@ -118,6 +118,4 @@ public sealed class FileWaitingTests : FolderFixture
     private string LastTerm() => Directory.GetFiles(SeatFolder, "*.term").Max(StringComparer.Ordinal)!;
 
     private static long NumberOf(string file) => long.Parse(Path.GetFileNameWithoutExtension(file), CultureInfo.InvariantCulture);
-
-    private string Term(long number) => Path.Combine(SeatFolder, $"{number:D16}.term");
 }

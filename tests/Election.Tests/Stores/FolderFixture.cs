@@ -20,4 +20,9 @@ public abstract class FolderFixture() : StoreFacts("jobs")
     }
 
     protected FileStore NewStore(TimeProvider? clock = null) => Keep(new FileStore(Folder, clock ?? Clock));
+
+    protected string TermFile(long number) => Path.Combine(SeatFolder, $"{number:D16}.term");
+
+    protected Task UntilWaiting(int count) =>
+        Until(() => Directory.Exists(SeatFolder) && Directory.GetFiles(SeatFolder, "*.waiter").Length == count, $"{count} stand in line");
 }

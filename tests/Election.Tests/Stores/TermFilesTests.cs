@@ -36,7 +36,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         var terms = NewTerms();
         var grant = terms.TryTake(terms.Look(), Stand("node-1"))!;
         var next = terms.Look().Number + 1;
-        File.WriteAllText(FileOf(next), string.Empty);
+        File.WriteAllText(TermFile(next), string.Empty);
         Assert.False(terms.Rewrite(grant.Term, r => r));
         Assert.Equal(next, terms.Look().Number);
         Assert.Null(terms.Look().Record);
@@ -50,9 +50,9 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         var slept = sleeper.Look();
         for (var term = 0; term < 30; term++)
             grant = terms.TryTake(terms.Look(), Stand("node-1"))!;
-        Assert.False(File.Exists(FileOf(slept.Number + 1)), "the sleeper would not even create its file");
+        Assert.False(File.Exists(TermFile(slept.Number + 1)), "the sleeper would not even create its file");
         Assert.Null(sleeper.TryTake(slept, Stand("node-2")));
-        Assert.False(File.Exists(FileOf(slept.Number + 1)), "the sleeper left its file");
+        Assert.False(File.Exists(TermFile(slept.Number + 1)), "the sleeper left its file");
         Assert.True(terms.Rewrite(grant.Term, r => r));
     }
 
@@ -73,7 +73,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     {
         var (past, holder) = (NewTerms(), NewTerms());
         var old = past.TryTake(past.Look(), Stand("node-1"))!;
-        var file = FileOf(past.Look().Number);
+        var file = TermFile(past.Look().Number);
         Assert.True(past.Rewrite(old.Term, r => r with { Released = true }));
         var release = File.ReadAllText(file);
         // First numbers are told apart by the tenth of a second.
@@ -150,8 +150,6 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     private Terms NewTerms() => new(new TermFiles(new SeatFolder("jobs", Layout, () => throw new NotSupportedException("Nobody waits here.")), BootClock.Instance));
-
-    private string FileOf(long number) => Path.Combine(SeatFolder, $"{number:D16}.term");
 
     /// <summary>On a disk no step waits.</summary>
     private sealed class Terms(TermFiles files)

@@ -49,7 +49,7 @@ public sealed class AlertTests
         IEnumerable<string> Alerts() => log.Lines.Where(l => l.Contains("was without a leader", StringComparison.Ordinal));
 
         async Task<long> RunsAsync() => (await worker.GetAsync("/jobs")).Status == 200
-            ? (await worker.JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == "alerts").GetProperty("runs").GetInt64()
+            ? (await worker.JobAsync("alerts")).GetProperty("runs").GetInt64()
             : 0;
 
         Task UntilRunsAsync(long more) => Wait.UntilAsync(async () => await RunsAsync() > more, $"more than {more} runs");

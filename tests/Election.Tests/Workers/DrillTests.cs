@@ -19,7 +19,7 @@ public sealed class DrillTests : IDisposable
         await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir {_folder.Path} --node-id n1 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={Token}");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n2 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={Token}");
         const string Resign = "/election/leader-election-demo/resign";
-        await Wait.UntilAsync(async () => (await first.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members");
+        await first.UntilMembersAsync(2);
 
         Assert.Equal(401, await first.PostAsync(Resign, null));
         Assert.Equal(401, await first.PostAsync(Resign, "another token of length"));
@@ -46,8 +46,7 @@ public sealed class DrillTests : IDisposable
         Assert.Equal(404, await leader.PostAsync("/election/leader-election-demo/jobs/other/run", Token));
         Assert.Equal(202, await leader.PostAsync(Run, Token));
 
-        async Task<string> StateAsync() => (await leader.JsonAsync("/jobs")).EnumerateArray()
-            .Single(j => j.GetProperty("job").GetString() == "migrations").GetProperty("state").GetString()!;
+        async Task<string> StateAsync() => (await leader.JobAsync("migrations")).GetProperty("state").GetString()!;
     }
 
     [Fact]
@@ -56,7 +55,7 @@ public sealed class DrillTests : IDisposable
         const string Election = "leader-election-demo";
         const string Pause = $"/election/{Election}/pause?for=1ms";
         await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
-        var node = $"n1#{(await worker.JsonAsync("/election"))[0].GetProperty("instanceId").GetString()}";
+        var node = $"n1#{(await worker.ElectionAsync()).GetProperty("instanceId").GetString()}";
         Assert.Equal(HttpStatusCode.Accepted, await SendAsync(node, Token));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("n2#another", Token));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(node, "another token of length"));
@@ -90,7 +89,7 @@ public sealed class DrillTests : IDisposable
         await using var first = await StartAsync("n1");
         await first.LeadsAsync();
         await using var second = await StartAsync("n2");
-        await Wait.UntilAsync(async () => (await second.JsonAsync("/election"))[0].GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null, "it sees the leader");
+        await Wait.UntilAsync(async () => (await second.ElectionAsync()).GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null, "it sees the leader");
         Assert.Equal(drill == "pause" ? 409 : 202, await second.PostAsync($"{Drills}/{drill}?for=1ms", Token));
 
         Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=2s", Token));

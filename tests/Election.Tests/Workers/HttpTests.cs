@@ -11,10 +11,10 @@ public sealed class HttpTests
         using var folder = new LockFolder();
         await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} --node-id n1 --lease-duration 1s --priority 3");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n2 --lease-duration 1s --observer true");
-        await Wait.UntilAsync(async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members");
+        await second.UntilMembersAsync(2);
         await Wait.UntilAsync(async () => (await second.GetAsync("/")).Text != "I am a follower and there is no leader", "a leader is seen");
 
-        var seen = (await second.JsonAsync("/election"))[0];
+        var seen = await second.ElectionAsync();
         Assert.Equal(
             ["election", "store", "nodeId", "instanceId", "role", "term", "isLeader", "leader", "leaseRemainingMs", "priority", "transitions", "members", "version", "storeRoundTripMs"],
             Names(seen));
@@ -35,7 +35,7 @@ public sealed class HttpTests
         Assert.Equal(3, member.GetProperty("priority").GetInt32());
 
         Assert.Contains("election: leader-election-demo on file", first.Output.Lines);
-        var own = (await first.JsonAsync("/election"))[0];
+        var own = await first.ElectionAsync();
         Assert.True(own.GetProperty("isLeader").GetBoolean());
         Assert.Equal("leader", own.GetProperty("role").GetString());
         Assert.Equal("I am the leader", (await first.GetAsync("/")).Text);

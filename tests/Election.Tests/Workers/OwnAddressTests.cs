@@ -16,7 +16,7 @@ public sealed class OwnAddressTests
     {
         using var folder = new LockFolder();
         await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} {flag}");
-        var leader = (await worker.JsonAsync("/election"))[0].GetProperty("leader");
+        var leader = (await worker.ElectionAsync()).GetProperty("leader");
         Assert.Equal(address.Replace("PORT", $"{worker.Http.BaseAddress!.Port}", StringComparison.Ordinal), leader.GetProperty("address").GetString());
     }
 
@@ -25,7 +25,7 @@ public sealed class OwnAddressTests
     {
         using var folder = new LockFolder();
         await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path}", "ASPNETCORE_HTTP_PORTS=0");
-        var told = new Uri((await worker.JsonAsync("/election"))[0].GetProperty("leader").GetProperty("address").GetString()!);
+        var told = new Uri((await worker.ElectionAsync()).GetProperty("leader").GetProperty("address").GetString()!);
         Assert.Equal(worker.Http.BaseAddress!.Port, told.Port);
         var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(i => i.GetIPProperties().UnicastAddresses).Select(a => a.Address).ToList();
         Assert.Contains(IPAddress.Parse(told.Host), own);

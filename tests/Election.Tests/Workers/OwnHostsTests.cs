@@ -18,12 +18,6 @@ public sealed class OwnHostsTests
             Assert.Equal((foreign, 200), (foreign, await AskAsync("/leader", foreign)));
         }
 
-        async Task<int> AskAsync(string path, string host)
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Get, path);
-            request.Headers.TryAddWithoutValidation("Host", host);
-            using var answer = await worker.Http.SendAsync(request);
-            return (int)answer.StatusCode;
-        }
+        async Task<int> AskAsync(string path, string host) => (int)await worker.Http.StatusAsync(path, host);
     }
 }

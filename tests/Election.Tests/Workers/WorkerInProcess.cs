@@ -21,10 +21,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     {
         _lines = new LineWriter(Output);
         _app = Program.Build(settings, _lines);
-        Election = settings.LockName;
     }
-
-    public string Election { get; }
 
     public RememberedLines Output { get; } = new();
 
@@ -67,6 +64,14 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         using var parsed = JsonDocument.Parse(await Http.GetStringAsync(path));
         return parsed.RootElement.Clone();
     }
+
+    /// <summary>What it says of its first election.</summary>
+    public async Task<JsonElement> ElectionAsync() => (await JsonAsync("/election"))[0];
+
+    public async Task<JsonElement> JobAsync(string job) => (await JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);
+
+    public Task UntilMembersAsync(int count) =>
+        Wait.UntilAsync(async () => (await ElectionAsync()).GetProperty("members").GetArrayLength() == count, $"{count} members");
 
     public async Task<(int Status, string Text)> GetAsync(string path)
     {

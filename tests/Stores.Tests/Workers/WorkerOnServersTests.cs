@@ -17,8 +17,8 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await using var first = await StartAsync($"{flags} --node-id n1");
         await first.LeadsAsync();
         await UntilJobAsync(first, "cache-warming", j => j.GetProperty("runs").GetInt64() > 0);
-        var term = (await first.JsonAsync("/election"))[0].GetProperty("term").GetInt64();
-        Assert.Equal("done", (await JobAsync(first, "migrations")).GetProperty("state").GetString());
+        var term = (await first.ElectionAsync()).GetProperty("term").GetInt64();
+        Assert.Equal("done", (await first.JobAsync("migrations")).GetProperty("state").GetString());
         var applied = await postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations");
         Assert.Equal(4L, await postgres.QueryAsync("SELECT count(*) FROM products"));
         using (var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString))
@@ -30,12 +30,12 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         }
 
         await using var second = await StartAsync($"{flags} --node-id n2");
-        await Wait.UntilAsync(async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members");
+        await second.UntilMembersAsync(2);
         await first.StopAsync();
         await second.LeadsAsync();
         await UntilJobAsync(second, "stale-members", j => j.GetProperty("lastNode").GetString() == "n2");
         Assert.Equal(applied, await postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations"));
-        var migrations = await JobAsync(second, "migrations");
+        var migrations = await second.JobAsync("migrations");
         Assert.Equal(1, migrations.GetProperty("runs").GetInt64());
         Assert.Equal("n1", migrations.GetProperty("lastNode").GetString());
         Assert.Equal(JsonValueKind.Null, migrations.GetProperty("lastError").ValueKind);
@@ -112,9 +112,6 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     private Task<WorkerInProcess> StartAsync(string flags) => WorkerInProcess.StartAsync(
         flags, $"ConnectionStrings__redis={redis.ConnectionString}", $"ConnectionStrings__postgres={postgres.ConnectionString}");
 
-    private static async Task<JsonElement> JobAsync(WorkerInProcess worker, string job) =>
-        (await worker.JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);
-
     private static Task UntilJobAsync(WorkerInProcess worker, string job, Func<JsonElement, bool> holds) => Wait.UntilAsync(
-        async () => (await worker.GetAsync("/jobs")).Status == 200 && holds(await JobAsync(worker, job)), $"the state of {job}");
+        async () => (await worker.GetAsync("/jobs")).Status == 200 && holds(await worker.JobAsync(job)), $"the state of {job}");
 }
