@@ -50,12 +50,12 @@ internal static class PostgresFaults
         await strike.NextTermAsync(strike.Leader.Process.Kill());
     }
 
-    /// <summary>The server does not hear of their end: their lines lose everything first.</summary>
+    /// <summary>The server does not hear of their end: their connections lose everything first.</summary>
     private static async Task WaitersDeadAsync(Strike strike)
     {
         foreach (var ahead in await AllButLastAsync(strike))
         {
-            ahead.Line.BlackHole();
+            ahead.Proxy.BlackHole();
             ahead.Process.Kill();
         }
 
@@ -77,11 +77,8 @@ internal static class PostgresFaults
     /// <summary>Those who wait, without the last in rank.</summary>
     private static async Task<IReadOnlyList<Node>> AllButLastAsync(Strike strike)
     {
-        for (var end = RunClock.Now + strike.Lease * 10; await On(strike).AskAsync<long>("SELECT count(*) FROM election_waiters") < strike.Followers.Count; await Task.Delay(10))
-        {
-            if (RunClock.Now > end)
-                throw new TimeoutException($"Not all wait: {strike.Cluster.Text()}");
-        }
+        await Wait.UntilAsync(
+            async () => await On(strike).AskAsync<long>("SELECT count(*) FROM election_waiters") >= strike.Followers.Count, "all wait", strike.Cluster.Text, strike.Lease * 10);
 
         return [.. strike.Followers.OrderBy(f => f.NodeId, StringComparer.Ordinal).SkipLast(1)];
     }

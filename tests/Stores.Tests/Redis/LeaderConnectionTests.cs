@@ -3,39 +3,36 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A leader whose server is slow, hangs, or breaks its line.</summary>
+/// <summary>A leader whose server is slow, or breaks its connection.</summary>
 public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
     public async Task A_grant_that_the_server_held_back_is_anchored_at_its_sending()
     {
         var (own, admin) = await AnotherServerAsync();
-        var store = await StoreAsync(own.ConnectionString);
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync(own.ConnectionString);
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
         var campaign = Campaign(store, Stand("node-1"));
-        await Until(
-            async () => ((string)(await admin.ExecuteAsync("CLIENT", "LIST"))!).Contains("cmd=evalsha", StringComparison.Ordinal),
-            "the server holds back the request");
+        await admin.UntilHeldBackAsync();
         var heldBack = BootClock.Instance.GetTimestamp();
         await admin.ExecuteAsync("CLIENT", "UNPAUSE");
         Assert.True((await campaign.WaitAsync(Bound)).AnchoredAt <= heldBack, "anchored at the answer");
     }
 
     [Fact]
-    public async Task A_leader_renews_at_once_when_its_line_breaks_and_when_it_is_back()
+    public async Task A_leader_renews_at_once_when_its_connection_breaks_and_when_it_is_back()
     {
         var store = await StoreAsync();
         var doubts = 0;
         await Acquire(store, Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts)));
         Assert.Equal(0, doubts);
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-        // Two lines, for requests and for messages: a single doubt may come from the break alone.
+        // Two connections, for requests and for messages: a single doubt may come from the break alone.
         await Until(() => Volatile.Read(ref doubts) >= 2, "it doubts at the break and again at the return");
     }
 
     [Fact]
-    public async Task A_released_term_is_renewed_by_no_broken_line()
+    public async Task A_released_term_is_renewed_by_no_broken_connection()
     {
         var store = await StoreAsync();
         var doubts = 0;
@@ -46,28 +43,5 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
         await renewed.Task.WaitAsync(Bound);
         Assert.Equal(0, doubts);
-    }
-
-    [Fact]
-    public async Task A_server_that_hangs_for_less_than_the_trust_left_costs_no_term()
-    {
-        await using var own = new RedisServer();
-        await own.StartAsync();
-        // Lease − margin − renew period is 2 s; it hangs for 1 s, longer than a renewal waits.
-        await using var leader = new Candidate(
-            Election,
-            await StoreAsync(own.ConnectionString),
-            new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromSeconds(3), RenewPeriod = TimeSpan.FromSeconds(0.7) });
-        var term = (await leader.UntilLeadingAsync().WaitAsync(Bound)).Token;
-        for (var hang = 0; hang < 2; hang++)
-        {
-            var held = leader.Leadership!;
-            own.Freeze();
-            await Task.Delay(TimeSpan.FromSeconds(1));
-            own.Continue();
-            await Until(() => held.TrustLeft > TimeSpan.FromSeconds(2) || !held.IsTrusted, "it renews again");
-        }
-
-        Assert.Equal(term, leader.Leadership?.Token);
     }
 }

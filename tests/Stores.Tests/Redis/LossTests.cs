@@ -3,7 +3,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A server that loses its data, its line or its time.</summary>
+/// <summary>A server that loses its data, its connection or its time.</summary>
 public sealed class LossTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
@@ -23,7 +23,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
         await ignorant.ReleaseAsync(between.Term, Ending);
 
         var after = await waiting.WaitAsync(Bound);
-        Assert.True(after.AnchoredAt >= before.AnchoredAt + (lease - TimeSpan.FromMilliseconds(2)).ToTicksOf(BootClock.Instance));
+        AssertWaited(after, before.AnchoredAt, lease);
         Assert.True(after.Term.Token > between.Term.Token);
     }
 
@@ -60,15 +60,12 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     public async Task A_grant_that_arrives_after_its_campaign_was_cancelled_is_given_back()
     {
         var (own, admin) = await AnotherServerAsync();
-        var store = await StoreAsync(own.ConnectionString);
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync(own.ConnectionString);
         using var giveUp = new CancellationTokenSource();
 
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
         var abandoned = store.AcquireAsync(Stand("node-1"), giveUp.Token).AsTask();
-        await Until(
-            async () => ((string)(await admin.ExecuteAsync("CLIENT", "LIST"))!).Contains("cmd=evalsha", StringComparison.Ordinal),
-            "the server holds back the request");
+        await admin.UntilHeldBackAsync();
         await giveUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned.WaitAsync(Bound));
         await admin.ExecuteAsync("CLIENT", "UNPAUSE");
@@ -87,7 +84,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task An_observer_is_cut_off_with_its_line_and_may_observe_anew()
+    public async Task An_observer_is_cut_off_with_its_connection_and_may_observe_anew()
     {
         var store = await StoreAsync();
         var grant = await Acquire(await StoreAsync(), Stand("node-1"));
@@ -107,23 +104,21 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     public async Task An_evicted_seat_is_lost_to_its_leader_and_taken_by_nobody_who_was_told_of_it_before_its_end()
     {
         var lease = TimeSpan.FromSeconds(1);
-        var store = await StoreAsync();
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync();
         var before = await Acquire(store, Stand("node-1", lease));
         var waiting = Campaign(await StoreAsync(), Stand("node-2", lease));
         await UntilWaiting(1);
         await Admin.KeyDeleteAsync(Key("seat"));
         Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(before.Term, lease, Ending));
         var after = await waiting.WaitAsync(Bound);
-        Assert.True(after.AnchoredAt >= before.AnchoredAt + (lease - TimeSpan.FromMilliseconds(2)).ToTicksOf(BootClock.Instance));
+        AssertWaited(after, before.AnchoredAt, lease);
     }
 
     [Fact]
     public async Task A_server_out_of_memory_lets_its_leader_renew_and_hand_over_and_refuses_a_newcomer()
     {
         var (own, admin) = await AnotherServerAsync();
-        var store = await StoreAsync(own.ConnectionString);
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync(own.ConnectionString);
         var grant = await Acquire(store, Stand("node-1"));
         var waiting = Campaign(store, Stand("node-2"));
         await Until(async () => await admin.SortedSetLengthAsync(Key("line")) == 1, "in line");

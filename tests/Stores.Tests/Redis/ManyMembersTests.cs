@@ -23,8 +23,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task Heartbeats_of_many_elections_queue_and_a_renewal_goes_ahead()
     {
-        var store = await StoreAsync();
-        await TeachScriptsAsync(store);
+        var store = await TaughtStoreAsync();
         await BeatAsync(store, "leader");
         var held = await Acquire(store, Stand("leader", TimeSpan.FromMinutes(1)));
         await Admin.ExecuteAsync("CLIENT", "PAUSE", 1000);
@@ -133,7 +132,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
 
     private async Task<long> BytesAsync()
     {
-        var text = (string)(await Admin.ExecuteAsync("INFO", "stats"))!;
+        var text = await Admin.TextAsync("INFO", "stats");
         return long.Parse(text.Split("total_net_output_bytes:")[1].Split('\r')[0]);
     }
 }

@@ -11,13 +11,26 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_request_that_is_served_after_it_was_given_up_is_granted_nothing()
     {
-        var (store, lease) = (await StoreAsync(), TimeSpan.FromSeconds(2));
-        await TeachScriptsAsync(store);
+        var (store, lease) = (await TaughtStoreAsync(), TimeSpan.FromSeconds(2));
         var held = await Acquire(store, Stand("leader", lease));
+        var asked = Clock.GetTimestamp();
         var waiting = Campaign(store, Stand("follower", lease));
         await UntilWaiting(1);
-        await Admin.ExecuteAsync("CLIENT", "PAUSE", 4500);
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
+        // The follower takes the server's clock to be ahead by as long as its request was on its way; and timers are not exact.
+        var doubt = Clock.GetElapsedTime(asked) + TimeSpan.FromMilliseconds(20);
+
+        await Admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
+        try
+        {
+            await Admin.UntilHeldBackAsync();
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting.WaitAsync(Bound));
+            await Task.Delay(doubt);
+        }
+        finally
+        {
+            await Admin.ExecuteAsync("CLIENT", "UNPAUSE");
+        }
+
         await AnsweredAsync([store]);
         Assert.Equal(held.Term.Token, (long)await Admin.HashGetAsync(Key("term"), "token"));
     }
@@ -37,7 +50,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     public async Task A_late_grant_of_an_abandoned_attempt_neither_leads_nor_ends_the_reclaimed_term()
     {
         var (own, admin) = await AnotherServerAsync();
-        await TeachScriptsAsync(await StoreAsync(own.ConnectionString));
+        await TaughtStoreAsync(own.ConnectionString);
         for (var round = 0; round < 5; round++)
         {
             // A new one: who knows the server's clock is granted nothing late.

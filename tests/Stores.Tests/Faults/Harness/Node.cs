@@ -2,8 +2,8 @@ using System.Diagnostics;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A node through all its lives: how it is started, and the line to its server.</summary>
-internal sealed class Node(string nodeId, string label, TcpProxy? line, Func<Node, (ProcessStartInfo Info, string[] Variables)> start, Recording recording)
+/// <summary>A node through all its lives: how it is started, and the proxy before its server.</summary>
+internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<Node, (ProcessStartInfo Info, string[] Variables)> start, Recording recording)
     : IAsyncDisposable
 {
     public const string AdminToken = "admin-token-of-the-faults";
@@ -17,9 +17,9 @@ internal sealed class Node(string nodeId, string label, TcpProxy? line, Func<Nod
     public string Label => label;
 
     /// <summary>Null where the store is no server.</summary>
-    public TcpProxy Line => line ?? throw new InvalidOperationException("This store is reached over no line.");
+    public TcpProxy Proxy => proxy ?? throw new InvalidOperationException("This store is reached over no proxy.");
 
-    public TcpProxy? LineOrNone => line;
+    public TcpProxy? ProxyOrNone => proxy;
 
     public NodeProcess Process => _process ?? throw new InvalidOperationException($"{nodeId} was not started.");
 
@@ -30,13 +30,6 @@ internal sealed class Node(string nodeId, string label, TcpProxy? line, Func<Nod
     /// <summary>Starts it, anew where it had run before.</summary>
     public async Task StartAsync()
     {
-        await BeginAsync();
-        await Process.ListensAsync();
-    }
-
-    /// <summary>Starts it and waits for nothing.</summary>
-    public async Task BeginAsync()
-    {
         if (_process is { } before)
         {
             _process = null;
@@ -45,13 +38,14 @@ internal sealed class Node(string nodeId, string label, TcpProxy? line, Func<Nod
 
         var (info, variables) = start(this);
         _process = new NodeProcess($"{label}#{++_life}", info, variables, recording);
+        await _process.ListensAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
         if (_process is not null)
             await _process.DisposeAsync();
-        if (line is not null)
-            await line.DisposeAsync();
+        if (proxy is not null)
+            await proxy.DisposeAsync();
     }
 }

@@ -73,12 +73,12 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
     [Fact]
     public async Task Who_waits_when_the_server_goes_away_is_told()
     {
-        var line = NewLine();
-        var (one, two) = (NewStore(), NewStore(Through(line)));
+        var proxy = NewProxy();
+        var (one, two) = (NewStore(), NewStore(Through(proxy)));
         await Acquire(one, Stand("node-1"));
         var waiting = Acquire(two, Stand("node-2"));
         await UntilRegistered([Election]);
-        line.Refuse();
+        proxy.Refuse();
         await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
     }
 
@@ -92,6 +92,6 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
         var stores = ((string[])["one", "two"]).Select(e => (PostgresStore)provider.GetRequiredKeyedService<IElectionStore>(e)).ToList();
         Assert.Same(stores[0], stores[1]);
         var held = await Task.WhenAll(Acquire(stores[0], Stand("node-1")), Acquire(stores[1], StandFor($"{Election}-two", "node-1")));
-        Assert.All((await RenewAll(stores[0], held)).Values, a => Assert.Equal(RenewAnswer.Renewed, a));
+        await AssertAllAsync(RenewAnswer.Renewed, stores[0], held);
     }
 }
