@@ -26,19 +26,19 @@ internal sealed class IdleFollowers : IPart
             Names.Postgres => (await run.Servers.PostgresAsync()).Port,
             _ => (await run.Servers.KubernetesAsync()).Port,
         };
-        await using var line = new CountingProxy(port);
+        await using var proxy = new CountingProxy(port);
         // The password may hold the same digits.
-        var counted = elector.Store == Names.Kubernetes ? run.Servers.Kubeconfig(line.Port) : elector.Connection
-            .Replace($"127.0.0.1:{port}", $"127.0.0.1:{line.Port}", StringComparison.Ordinal)
-            .Replace($"Port={port}", $"Port={line.Port}", StringComparison.Ordinal);
+        var counted = elector.Store == Names.Kubernetes ? run.Servers.Kubeconfig(proxy.Port) : elector.Connection
+            .Replace($"127.0.0.1:{port}", $"127.0.0.1:{proxy.Port}", StringComparison.Ordinal)
+            .Replace($"Port={port}", $"Port={proxy.Port}", StringComparison.Ordinal);
         await using var leader = new ContenderProcess(elector, "leader");
         await leader.LeadAsync();
         await using var follower = new ContenderProcess(elector with { Connection = counted }, ContenderCommand.CountedNode);
         await follower.StandAsync();
         // Over a lease, so that whoever came last has said so once.
         await Task.Delay(Elector.Lease * 1.2, run.Stop);
-        var before = line.Trips;
+        var before = proxy.Trips;
         await Task.Delay(TimeSpan.FromMinutes(1), run.Stop);
-        run.Add(new Figure(elector.Figure(Names.Requests), string.Empty, [line.Trips - before]));
+        run.Add(new Figure(elector.Figure(Names.Requests), string.Empty, [proxy.Trips - before]));
     }
 }

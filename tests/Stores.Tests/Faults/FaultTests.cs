@@ -84,13 +84,16 @@ public sealed class FaultsOnPostgres(StoreCluster clusters, ITestOutputHelper ou
 [Collection(FaultTestsAlone.Name)]
 public sealed class FaultsOnEtcd(StoreCluster clusters, ITestOutputHelper output) : FaultTests("etcd", clusters, output)
 {
-    public static TheoryData<string> Rest => [.. FaultTable.All.Where(f => f.Stores.Contains("etcd") && f.Name != LeaderKilled).Select(f => f.Name)];
-
     /// <summary>It hits etcd harder than the others: a dead leader's lease ends last there.</summary>
     private const string LeaderKilled = "leader killed";
 
-    [Fact]
-    public Task Where_it_hits_hardest() => RunAsync(LeaderKilled);
+    public static TheoryData<string> Hardest => [LeaderKilled, .. EtcdFaults.All.Select(f => f.Name)];
+
+    public static TheoryData<string> Rest =>
+        [.. FaultTable.All.Where(f => f.Stores.Contains("etcd") && f.Hardest != "etcd" && f.Name != LeaderKilled).Select(f => f.Name)];
+
+    [Theory, MemberData(nameof(Hardest))]
+    public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
 
     [Theory, MemberData(nameof(Rest)), Trait("Run", "all")]
     public Task Elsewhere(string fault) => RunAsync(fault);

@@ -1,4 +1,5 @@
 using AspireElection.Faults.Harness;
+using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Faults.Soaks;
 
@@ -17,6 +18,9 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
     public int Seed => seed;
 
     public TimeSpan Duration => duration;
+
+    /// <summary>All stores, less Kubernetes where no API server can be started.</summary>
+    public static string[] StoresHere => [.. Fault.Everywhere.Where(store => store != "kubernetes" || KubernetesServer.Program is not null)];
 
     public IReadOnlyList<string> Stores => stores;
 
@@ -51,7 +55,7 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
     private async Task SoakAsync(string store, TimeSpan end)
     {
         await using var cluster = await Cluster.StartAsync(store, Lease, nodes: 4);
-        var faults = FaultTable.All.Where(f =>  f.Stores.Contains(store)).SelectMany(f => Enumerable.Repeat(f, f.Weight)).ToArray();
+        var faults = FaultTable.All.Where(f => f.Stores.Contains(store)).SelectMany(f => Enumerable.Repeat(f, f.Weight)).ToArray();
         var told = RunClock.Now;
         var changesBefore = Changes;
         var wiped = false;

@@ -7,9 +7,9 @@ namespace AspireElection.Faults.Soaks;
 internal static class SoakCommand
 {
     private const string Usage = """
-        ./test soak [DURATION] [--store redis|postgres|etcd|file|quorum] [--seed N] [--report FILE]
+        ./test soak [DURATION] [--store redis|postgres|etcd|kubernetes|file|quorum] [--seed N] [--report FILE]
           DURATION        such as 90s or 10m, 60s without; without --store an equal part of it on each store
-          --store STORE   only one store
+          --store STORE   only one store; kubernetes needs KUBERNETES_SERVER_START
           --seed N        the same faults in the same order as another run
           --report FILE   where the report goes, default artifacts/soak.md
         """;
@@ -25,7 +25,7 @@ internal static class SoakCommand
             var value = i + 1 < arguments.Length ? arguments[i + 1] : string.Empty;
             switch (arguments[i])
             {
-                case "--store" when Fault.Everywhere.Contains(value):
+                case "--store" when Soak.StoresHere.Contains(value):
                     store = arguments[++i];
                     break;
                 case "--seed" when int.TryParse(value, CultureInfo.InvariantCulture, out seed):
@@ -46,7 +46,7 @@ internal static class SoakCommand
             }
         }
 
-        var soak = new Soak(store is null ? Fault.Everywhere : [store], duration ?? TimeSpan.FromMinutes(1), seed, Console.WriteLine);
+        var soak = new Soak(store is null ? Soak.StoresHere : [store], duration ?? TimeSpan.FromMinutes(1), seed, Console.WriteLine);
         await soak.RunAsync();
         var written = SoakReport.Of(soak);
         Console.WriteLine();

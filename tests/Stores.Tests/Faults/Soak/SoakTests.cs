@@ -12,7 +12,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     [Fact, Trait("Run", "all")]
     public async Task A_minute_of_random_faults()
     {
-        var soak = new Soak(Fault.Everywhere, Duration, Environment.TickCount, output.WriteLine);
+        var soak = new Soak(Soak.StoresHere, Duration, Environment.TickCount, output.WriteLine);
         await soak.RunAsync();
         var report = SoakReport.Of(soak);
         output.WriteLine(report);
