@@ -6,7 +6,7 @@ internal static class CoreMistakes
     private const string Lead = "Core/Leading/Candidate.Leading.cs";
     private const string Campaign = "Core/Leading/Campaign.cs";
     private const string Extending = "        while (IsOpen)\n        {\n            var until = Volatile.Read(ref _until);\n            if (until < 0)\n";
-    private const string Window = "Core/Timing/TrustWindow.cs";
+    private const string Window = "Core/Leading/TrustWindow.cs";
     private const string Told = "Core/Leadership.cs";
     private const string LeaderLoop = "Core/Leading/LeaderLoop.cs";
     private const string Seat = "Core/Following/SeatObserver.cs";
@@ -35,7 +35,7 @@ internal static class CoreMistakes
             new Edit(Told, "public bool IsTrusted => _window.IsOpen;", "public bool IsTrusted => EndedBecause is null;"),
             new Edit(LeaderLoop, "_with.Threads.WatchDeadline(Leadership, Times.Slice);", "GC.KeepAlive(_with.Threads);")),
         new("wall clock deciding trust", "the file lease of old: a step back of the clock is a longer lease",
-            new Edit(Window, "    private long _until = until;", "    private readonly long _stamp = clock.GetTimestamp();\n    private readonly DateTimeOffset _wall = clock.GetUtcNow();\n    private long _until = until;\n    private long Shift => (clock.GetUtcNow() - _wall).ToTicksOf(clock) - (clock.GetTimestamp() - _stamp);"),
+            new Edit(Window, "    private long _until = until;", "    private readonly long _stamp = clock.GetTimestamp();\n    private readonly DateTimeOffset _wall = clock.GetUtcNow();\n    private long _until = until;\n    private long Shift => Timing.ClockArithmetic.ToTicksOf(clock.GetUtcNow() - _wall, clock) - (clock.GetTimestamp() - _stamp);"),
             new Edit(Window, "and var until ? until : long.MinValue", "and var until ? until - Shift : long.MinValue"),
             new Edit(Window, "var now = clock.GetTimestamp();", "var now = clock.GetTimestamp() + Shift;"),
             new Edit(Window, Extending, "        newUntil += Shift;\n" + Extending)),

@@ -1,4 +1,4 @@
-namespace AspireElection.Timing;
+namespace AspireElection;
 
 /// <summary>
 /// Until when a leader may believe in its term. Whether it leads is worked out at the moment of asking; once the
