@@ -34,6 +34,15 @@ internal static class FaultDrawing
         new Fault(FaultKind.Partition, at + (long)(lease * dice.Between(0.2, 0.7)), 2 * lease, 1 + dice.Next((1 << nodes) - 2)),
     ];
 
+    /// <summary>A release is under way for leases, while the seat goes round: it may arrive in a later term of the same node.</summary>
+    public static IEnumerable<Fault> LateRelease(Dice dice, long lease, int nodes, long at) => !dice.Hits(0.05) ? [] :
+    [
+        new Fault(FaultKind.Delay, at, lease / 20, (1 << nodes) - 1, Amount: 4 * lease),
+        new Fault(FaultKind.Resign, at + 1),
+        new Fault(FaultKind.Resign, at + (lease * 3 / 2)),
+        new Fault(FaultKind.Resign, at + (4 * lease)),
+    ];
+
     /// <summary>
     /// Only sessions can be ended. A database whose rows are deleted under a living leader shows none until the next
     /// term; it is not one of the faults that are promised to be got over.

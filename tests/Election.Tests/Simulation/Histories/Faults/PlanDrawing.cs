@@ -27,6 +27,8 @@ internal static class PlanDrawing
         var until = leases * lease.Ticks;
         var faults = FaultDrawing.Draw(dice.For(99), kind, lease.Ticks, nodes.Count, until)
             .Where(f => !wallsAgree || f.Kind != FaultKind.WallStep).ToList();
+        if (kind == StoreKind.Lease)
+            faults = [.. faults.Concat(FaultDrawing.LateRelease(dice.For(94), lease.Ticks, nodes.Count, until / 2)).OrderBy(f => f.At)];
         var sides = kind == StoreKind.Session ? dice.For(96).Next(1, 4) : 0;
         if (sides > 0)
             faults = [.. faults.Concat(FaultDrawing.DrawOfSessions(dice.For(95), lease.Ticks, nodes.Count, 1 + sides, until)).OrderBy(f => f.At)];
