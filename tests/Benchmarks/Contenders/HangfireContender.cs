@@ -25,7 +25,7 @@ internal sealed class HangfireContender(string connection, TimeSpan lease) : ICo
         var known = _storage.GetMonitoringApi().GetStatistics();
         if (known.Enqueued + known.Processing == 0)
             new BackgroundJobClient(_storage).Enqueue(() => LeadAsync(CancellationToken.None));
-        _server = new BackgroundJobServer(new BackgroundJobServerOptions { WorkerCount = 1, StopTimeout = TimeSpan.Zero }, _storage);
+        _server = new BackgroundJobServer(new BackgroundJobServerOptions { StopTimeout = TimeSpan.Zero }, _storage);
         return Task.CompletedTask;
     }
 

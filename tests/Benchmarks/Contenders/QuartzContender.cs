@@ -4,10 +4,13 @@ namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>A node of a Quartz cluster on PostgreSQL; whoever runs the one job leads.</summary>
 /// <param name="connection">The database.</param>
-/// <param name="lease">After how long a silent node counts as dead: half of it each for its next sign of life and for waiting after that.</param>
+/// <param name="lease">After how long a silent node counts as dead.</param>
 internal sealed class QuartzContender(string connection, TimeSpan lease) : IContender
 {
     private static readonly JobKey s_job = new("lead");
+
+    /// <summary>A dead node is noticed only at another's check-in: rare ones would add to the lease.</summary>
+    private static readonly TimeSpan s_checkIn = TimeSpan.FromSeconds(1);
 
     private IScheduler? _scheduler;
 
@@ -25,7 +28,7 @@ internal sealed class QuartzContender(string connection, TimeSpan lease) : ICont
             {
                 store.UsePostgres(connection);
                 store.ProvisionSchema();
-                store.UseClustering(cluster => cluster.CheckinInterval = cluster.CheckinMisfireThreshold = lease / 2);
+                store.UseClustering(cluster => (cluster.CheckinInterval, cluster.CheckinMisfireThreshold) = (s_checkIn, lease - s_checkIn));
                 store.ConfigureStore(options => options.RecoverFiringsCancelledByShutdown = true);
             })).BuildScheduler();
         if (!await _scheduler.Exists(s_job))
