@@ -33,7 +33,7 @@ internal static class ElectionStores
         if (settings.Quorum is not { } quorum)
             return;
         builder.Services.AddQuorumPeer(quorum.ToOptions(settings.Election.NodeId));
-        // Before the elections are added: what comes later stops earlier, and a leader needs its lines to resign.
+        // Before the elections are added: what comes later stops earlier, and a leader needs its connections to resign.
         builder.Services.AddHostedService<QuorumConnections>();
     }
 

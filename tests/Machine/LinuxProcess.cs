@@ -23,6 +23,10 @@ internal static class LinuxProcess
 
     public static string Describe(IEnumerable<int> processes) => string.Join("; ", processes.Select(p => $"{p} {Read(p, "cmdline").Replace('\0', ' ')}"));
 
+    /// <summary>A signal stops one thread after the other.</summary>
+    public static bool IsStopped(int process) => Directory.EnumerateDirectories($"/proc/{process}/task")
+        .All(thread => Read(process, $"task/{Path.GetFileName(thread)}/status").Contains("State:\tT", StringComparison.Ordinal));
+
     public static void Send(IEnumerable<int> processes, int signal)
     {
         foreach (var process in processes) Signal.Send(process, signal);

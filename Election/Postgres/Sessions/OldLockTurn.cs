@@ -15,6 +15,12 @@ internal sealed class OldLockTurn(NpgsqlConnection connection)
         WHERE EXISTS (SELECT FROM election_terms WHERE election = $2 AND lock_key = $1 AND token <> released_token)
         """;
 
+    // It may have been granted in the moment in which the time ran out.
+    private const string GiveUp = """
+        SELECT pg_advisory_unlock_shared($1) FROM pg_locks
+        WHERE pid = pg_backend_pid() AND locktype = 'advisory' AND objsubid = 1 AND (classid::bigint << 32 | objid::bigint) = $1
+        """;
+
     // Locks stack: a seat that was taken meanwhile holds this one a second time, and has set its own limit.
     private const string End = "SELECT pg_advisory_unlock_shared($1), CASE WHEN NOT $2 THEN set_config('idle_session_timeout', '0', false) END";
 
@@ -33,9 +39,7 @@ internal sealed class OldLockTurn(NpgsqlConnection connection)
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.LockNotAvailable)
         {
-            // It may have been granted in the moment in which the time ran out.
-            _kept = oldKey;
-            await EndAsync(holdsSeat: false, cancellationToken);
+            await connection.RunAsync([Sql.Of(GiveUp, oldKey)], cancellationToken);
             return false;
         }
     }

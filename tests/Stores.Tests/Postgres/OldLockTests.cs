@@ -1,5 +1,6 @@
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Machine;
 using AspireElection.Workers;
 using Npgsql;
 
@@ -9,6 +10,8 @@ namespace AspireElection.Stores.Tests.Postgres;
 [Collection(SharedPostgres.Name)]
 public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
 {
+    private const string Resign = "SELECT pg_advisory_unlock_all()";
+
     private long Key => SeatKey.OfOlder(Election);
 
     private string InLine => $"SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND (classid::bigint << 32 | objid::bigint) = {Key}";
@@ -18,15 +21,40 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
     {
         var (leader, store) = (await OldLeaderAsync(), NewStore());
         var campaign = Acquire(store, Stand("new"));
-        var follower = await OldFollowerBehindAsync();
+        var follower = Task.CompletedTask;
+        // A turn lasts a quarter of a second: on a busy machine one may be missed, and the old follower leads.
+        for (var round = 0; round < 3 && !campaign.IsCompleted; round++)
+        {
+            (var next, follower) = await OldFollowerBehindAsync();
+            await leader.RunAsync([new(Resign)], Ending);
+            await Task.WhenAny(campaign, follower);
+            leader = next;
+        }
 
-        await leader.RunAsync([new("SELECT pg_advisory_unlock_all()")], Ending);
+        Assert.False(follower.IsCompleted, "the old follower came first");
         var grant = await campaign;
         Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant));
         Assert.Equal(1, await AskAsync<long>(InLine));
 
         await store.ReleaseAsync(grant.Term, Ending);
         await follower.WaitAsync(Bound);
+        // The lock was given back, and did not merely end with its session.
+        Assert.Equal(1, await AskAsync<long>("SELECT count(*) FROM election_terms JOIN pg_stat_activity ON pid = backend_pid WHERE election = $1", Election));
+    }
+
+    [Fact, Trait("Run", "all")]
+    public async Task It_stands_in_line_anew_after_the_longest_wait()
+    {
+        const string Waits = "SELECT max(query_start) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 patient' AND wait_event = 'advisory'";
+        var leader = await OldLeaderAsync();
+        var campaign = Campaign(NewStore(), Stand("patient"));
+        await Until(async () => await AskAsync<long>(InLine) == 1, "it waits");
+        var (since, session) = (await AskAsync<DateTime>(Waits), await AskAsync<int>(InLine.Replace("count(*)", "pid", StringComparison.Ordinal)));
+        await Until(async () => await AskAsync<object>(Waits) is DateTime again && again > since, "it waits anew");
+
+        await leader.RunAsync([new(Resign)], Ending);
+        await campaign.WaitAsync(Bound);
+        Assert.Equal(session, await AskAsync<int>("SELECT backend_pid FROM election_terms WHERE election = $1", Election));
     }
 
     [Fact]
@@ -34,9 +62,9 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
     {
         var leader = await OldLeaderAsync();
         var campaign = Campaign(NewStore(), Stand("new"));
-        var follower = await OldFollowerBehindAsync();
+        var (_, follower) = await OldFollowerBehindAsync();
 
-        await leader.RunAsync([new("BEGIN"), new($"SELECT FROM election_terms WHERE election = '{Election}' FOR UPDATE"), new("SELECT pg_advisory_unlock_all()")], Ending);
+        await leader.RunAsync([new("BEGIN"), new($"SELECT FROM election_terms WHERE election = '{Election}' FOR UPDATE"), new(Resign)], Ending);
         await follower.WaitAsync(Bound);
         Assert.False(campaign.IsCompletedSuccessfully);
     }
@@ -47,10 +75,11 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
         var leader = await OldLeaderAsync();
         var frozen = Keep(new WorkerProcess($"--store postgres --lock-name {Election} --lease-duration 60s", $"ConnectionStrings__postgres={Server.ConnectionString}"));
         await frozen.ListensAsync();
-        var follower = await OldFollowerBehindAsync();
+        var (_, follower) = await OldFollowerBehindAsync();
 
         Signal.Send(frozen.Id, Signal.Stop);
-        await leader.RunAsync([new("SELECT pg_advisory_unlock_all()")], Ending);
+        await Until(() => LinuxProcess.IsStopped(frozen.Id), "it stands still");
+        await leader.RunAsync([new(Resign)], Ending);
         await follower.WaitAsync(Bound);
     }
 
@@ -63,13 +92,13 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
         return leader;
     }
 
-    /// <summary>The task that it answers ends when that follower is granted the lock.</summary>
-    private async Task<Task> OldFollowerBehindAsync()
+    private async Task<(NpgsqlConnection Session, Task Granted)> OldFollowerBehindAsync()
     {
         await Until(async () => await AskAsync<long>(InLine) == 1, "the candidate waits");
-        var granted = (await OpenAsync()).RunAsync([new($"SELECT pg_advisory_lock({Key})")], Ending);
+        var session = await OpenAsync();
+        var granted = session.RunAsync([new($"SELECT pg_advisory_lock({Key})")], Ending);
         await Until(async () => await AskAsync<long>(InLine) == 2, "the old follower waits behind it");
-        return granted;
+        return (session, granted);
     }
 
     private async Task<NpgsqlConnection> OpenAsync()
