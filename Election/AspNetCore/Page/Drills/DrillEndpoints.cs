@@ -91,7 +91,7 @@ internal static class DrillEndpoints
 
     private static async Task<bool> BeginAsync(DrillOrder order, ElectionPage page) => order.Kind == DrillKind.Test
         ? page.Get<Scorecards>() is { IsOffered: true } cards && cards.TryStart(order.Election)
-        : await page.Get<DrillRunner>().RunAsync(order);
+        : await page.Get<DrillRunner>().RunAsync(order) is not null;
 
     private static IResult Scorecard(HttpContext http, ElectionPage page)
     {

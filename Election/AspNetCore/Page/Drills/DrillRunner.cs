@@ -13,8 +13,8 @@ internal sealed class DrillRunner(
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestLease = TimeSpan.FromSeconds(1);
 
-    /// <summary>Ends with the node's answer; the seat is watched on. False where too many drills are under way.</summary>
-    public async Task<bool> RunAsync(DrillOrder order)
+    /// <summary>Ends with the node's answer; the seat is watched on. Null where too many drills are under way.</summary>
+    public async Task<DrillRun?> RunAsync(DrillOrder order)
     {
         var picture = watches.Of(order.Election);
         var leader = picture.Leader;
@@ -34,7 +34,7 @@ internal sealed class DrillRunner(
             LedBefore = leader?.NodeId,
         }) is not { } drill)
         {
-            return false;
+            return null;
         }
 
         if (target is not var (node, address))
@@ -49,7 +49,7 @@ internal sealed class DrillRunner(
             await RunJobAsync(drill, place, node, job);
         else
             await CallAsync(drill, said => ProblemOfAsync(place, drill, said, node), leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation), picture.LeaseLength);
-        return true;
+        return drill;
     }
 
     /// <summary>

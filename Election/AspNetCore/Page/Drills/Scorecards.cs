@@ -96,7 +96,6 @@ internal sealed class Scorecards(
     private async Task<ScoreRow> SufferAsync(string election, DrillKind kind, HashSet<Uri> places)
     {
         var picture = watches.Of(election);
-        var term = picture.Leader?.Term ?? 0;
         // Longer than the lease: else its leader may keep the seat.
         var seconds = DrillKind.Seconds.FirstOrDefault(s => s > picture.LeaseLength.TotalSeconds * 1.5, DrillKind.Seconds[^1]);
         places.UnionWith(picture.Members.Select(m => NodeClient.Place(m.Address)).OfType<Uri>());
@@ -106,15 +105,17 @@ internal sealed class Scorecards(
         try
         {
             await Task.WhenAny(recorder.Saw, Task.Delay(FirstSight, clock, lifetime.ApplicationStopping));
-            await runner.RunAsync(new DrillOrder(election, kind, null, kind.Lasts ? TimeSpan.FromSeconds(seconds) : null, SentForms.NewNumber()));
+            // The seat may have moved meanwhile.
+            await SettleAsync(election);
+            var ordered = await runner.RunAsync(new DrillOrder(election, kind, null, kind.Lasts ? TimeSpan.FromSeconds(seconds) : null, SentForms.NewNumber()));
             DrillRun? drill;
-            while ((drill = list.All.FirstOrDefault(d => d.Election == election && d.TermBefore == term && d.Kind == kind)) is { State: DrillState.Asked or DrillState.Watched })
+            while ((drill = list.All.FirstOrDefault(d => d.Number == ordered?.Number)) is { State: DrillState.Asked or DrillState.Watched })
                 await ChangeSignal.WaitAsync(watches.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
             // Who was cut off may come back, and believe that it leads.
             await Task.Delay(kind.Lasts ? TimeSpan.FromSeconds(seconds) : picture.LeaseLength, clock, lifetime.ApplicationStopping);
             return new(
                 drill is null ? kind.Title : DrillWords.Title(drill),
-                recorder.GapAfter(term) is { } gap ? Texts.Milliseconds(gap.TotalMilliseconds) : "–",
+                ordered is not null && recorder.GapAfter(ordered.TermBefore) is { } gap ? Texts.Milliseconds(gap.TotalMilliseconds) : "–",
                 recorder.SawTwo ? "**yes**" : "never",
                 drill is null ? "too many drills were under way" : DrillWords.Result(drill));
         }
