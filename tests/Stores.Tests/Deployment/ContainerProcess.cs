@@ -17,7 +17,7 @@ internal static class ContainerProcess
         cd /mnt && exec setpriv --reuid=1654 --regid=1654 --clear-groups --no-new-privs "$@"
         """;
 
-    public static WorkerProcess Start(string folder, string program,  IReadOnlyDictionary<string, string> environment)
+    public static WorkerProcess Start(string folder, string program, IReadOnlyDictionary<string, string> environment)
     {
         var info = Environment.IsPrivilegedProcess && OperatingSystem.IsLinux()
             ? new ProcessStartInfo("unshare", ["--mount", "sh", "-c", Arrange, "sh", folder, "dotnet", program])
