@@ -5,10 +5,7 @@ namespace AspireElection.Workers.Http;
 /// <summary>Where other peers of the quorum store reach this one.</summary>
 internal static class QuorumEndpoint
 {
-    /// <summary>
-    /// Only clears away the connections of those who are gone without a word. Who dialled probes far more often, and dials again. A socket
-    /// wakes the process four times in each such period.
-    /// </summary>
+    /// <summary>Long, because probing wakes the process. This end only clears dead connections away; the peer that dialled notices them and dials again.</summary>
     private static readonly TimeSpan Probe = TimeSpan.FromSeconds(20);
 
     public static void MapQuorum(this WebApplication app)

@@ -25,7 +25,7 @@ internal sealed class HeldTerms<TSeat>
     /// <summary>Answers its seat, to one caller alone; null unless this very term was held.</summary>
     public TSeat? Remove(Term term) => Of(term) is { } seat && _held.TryRemove(KeyValuePair.Create(KeyOf(term), (term.Token, seat))) ? seat : null;
 
-    /// <summary>The same for whichever term the candidate holds.</summary>
+    /// <summary>Removes whichever term the candidate holds, and answers its seat.</summary>
     public TSeat? RemoveAny(string election, CandidateId id) => _held.TryRemove((election, id), out var held) ? held.Seat : null;
 
     private static (string, CandidateId) KeyOf(Term term) => (term.Election, term.Candidate);

@@ -71,6 +71,7 @@ internal sealed class SeatSession(
 
     public async Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting)
     {
+        // A candidate that left in its turn never tried the seat, so that turn is still kept.
         await _oldTurn.EndAsync(holdsSeat: false, _abort.Token);
         return waiting is [var one] && holder == SeatKey.OfOlder(one.Election)
             ? await _oldTurn.WaitAsync(holder, one, _abort.Token)

@@ -5,8 +5,11 @@ namespace AspireElection.Stores.Files;
 /// <summary>Watches a seat in a folder: it reads the last term when the folder changes, and five times a lease because news can be lost.</summary>
 internal sealed class FileSeatWatch(ISeatFolder folder, TermFiles terms, TimeProvider clock, ObservedSeat seat) : SeatWatch(seat, clock)
 {
-    /// <summary>That of a candidate's default retry period.</summary>
+    /// <summary>An observer looks as often as a follower does by default.</summary>
     private static readonly TimeSpan LongestPeriod = TimeSpan.FromSeconds(2);
+
+    /// <summary>While no term tells the lease.</summary>
+    private static readonly TimeSpan AssumedLease = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _clock = clock;
     private IDisposable? _listening;
@@ -27,7 +30,7 @@ internal sealed class FileSeatWatch(ISeatFolder folder, TermFiles terms, TimePro
             Seat.Tell();
         }
 
-        var period = (last.Record?.Lease ?? TimeSpan.FromSeconds(1)) / 5;
+        var period = (last.Record?.Lease ?? AssumedLease) / 5;
         return _clock.After(period < LongestPeriod ? period : LongestPeriod);
     }
 
