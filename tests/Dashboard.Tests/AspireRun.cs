@@ -19,7 +19,7 @@ public sealed class AspireRun : IAsyncLifetime
 
     internal IBrowserContext Browser => context!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         try
         {
@@ -78,7 +78,7 @@ public sealed class AspireRun : IAsyncLifetime
         return Assertions.Expect(locator);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         http.Dispose();
         if (chromium is not null) await chromium.DisposeAsync();

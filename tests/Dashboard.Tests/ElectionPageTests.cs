@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Tests.Browsing;
-using Xunit.Abstractions;
 
 namespace AspireElection.Dashboard.Tests;
 
@@ -101,5 +100,5 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
 [Collection("redis")]
 public sealed class RedisPageTests(RedisRun run, ITestOutputHelper output) : ElectionPageTests(run, output);
 
-[Collection("postgres"), Trait("Run", "all")]
+[Collection("postgres"), FullTier]
 public sealed class PostgresPageTests(PostgresRun run, ITestOutputHelper output) : ElectionPageTests(run, output);

@@ -33,7 +33,7 @@ public abstract partial class ElectionRun(string store) : IAsyncLifetime
         return new Uri(LinkInPage().Match(await answer.Content.ReadAsStringAsync()).Value);
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // The AppHost is inside this process and the workers inherit from it.
         Environment.SetEnvironmentVariable("LEASE_DURATION", "2s");
@@ -106,7 +106,7 @@ public abstract partial class ElectionRun(string store) : IAsyncLifetime
     [GeneratedRegex(@"http://[^<]+/admin\?token=[0-9a-f]+")]
     private static partial Regex LinkInPage();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (chromium is not null) await chromium.DisposeAsync();
         if (topology is not null) await topology.DisposeAsync();

@@ -28,7 +28,7 @@ public sealed class OpenPagesTests(RedisRun run)
         await FollowsAsync(another);
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task A_page_that_nobody_sees_looks_from_time_to_time()
     {
         await run.AgreeAsync();
@@ -49,7 +49,7 @@ public sealed class OpenPagesTests(RedisRun run)
         });
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task A_page_too_many_is_told_so_and_follows_once_there_is_room()
     {
         await run.AgreeAsync();

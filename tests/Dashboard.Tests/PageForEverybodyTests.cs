@@ -1,5 +1,4 @@
 using AspireElection.Dashboard.Tests.Browsing;
-using Xunit.Abstractions;
 
 namespace AspireElection.Dashboard.Tests;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Tests.Browsing;
 using AspireElection.Tests.Machine;
-using Xunit.Abstractions;
 
 namespace AspireElection.Dashboard.Tests;
 
@@ -102,5 +101,5 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
 [Collection("redis")]
 public sealed class RedisTroubleTests(RedisRun run, ITestOutputHelper output) : TroubleTests(run, output);
 
-[Collection("postgres"), Trait("Run", "all")]
+[Collection("postgres"), FullTier]
 public sealed class PostgresTroubleTests(PostgresRun run, ITestOutputHelper output) : TroubleTests(run, output);

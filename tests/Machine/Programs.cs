@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Xunit.Sdk;
 
 namespace AspireElection.Tests.Machine;
 
@@ -13,25 +14,22 @@ internal static class Programs
     /// <summary>Each is fetched once in a process: what comes of it, null when all went well.</summary>
     private static readonly ConcurrentDictionary<string, Lazy<string?>> s_fetched = new();
 
-    /// <summary>Takes a line for whoever runs the tests.</summary>
-    public static Action<string> Tell { get; set; } = Console.Error.WriteLine;
-
-    /// <param name="name">As <c>eng/servers.sh</c> calls it.</param>
-    /// <param name="find">Answers null while the machine has none.</param>
-    /// <exception cref="MissingProgramException">It is not there and cannot be fetched.</exception>
+    /// <summary>Finds or fetches a program, and skips the current test if neither is possible.</summary>
+    /// <param name="name">The program's name in <c>eng/servers.sh</c>.</param>
+    /// <param name="find">Returns null if the program is not installed.</param>
     public static T Need<T>(string name, Func<T?> find)
         where T : class
     {
         if (find() is { } found) return found;
         var problem = s_fetched.GetOrAdd(name, n => new Lazy<string?>(() => Fetch(n))).Value;
-        return find() ?? throw new MissingProgramException($"{name} is missing: {problem ?? "it was fetched and is not found"}");
+        return find() ?? throw SkipException.ForSkip($"{name} is missing: {problem ?? "it was fetched and is not found"}");
     }
 
     private static string? Fetch(string name)
     {
-        if (OperatingSystem.IsLinux()) Tell($"{name} is not installed: fetching it into the user's cache, once");
+        if (OperatingSystem.IsLinux()) TestContext.Current.SendDiagnosticMessage($"{name} is not installed: fetching it into the user's cache, once");
         var problem = OperatingSystem.IsLinux() ? RunScript(name) : "the tests start it by themselves on Linux only";
-        if (problem is not null) Tell($"{name} is missing, and the tests that need it are skipped: {problem}");
+        if (problem is not null) TestContext.Current.SendDiagnosticMessage($"{name} is missing, and the tests that need it are skipped: {problem}");
         return problem;
     }
 

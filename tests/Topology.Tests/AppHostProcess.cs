@@ -13,7 +13,7 @@ internal sealed class AppHostProcess : IDisposable
 
     public AppHostProcess(IReadOnlyDictionary<string, string> environment, params string[] args)
     {
-        if (!OperatingSystem.IsLinux()) throw new MissingProgramException("What an AppHost leaves behind is looked for in /proc, which only Linux has");
+        if (!OperatingSystem.IsLinux()) throw Xunit.Sdk.SkipException.ForSkip("What an AppHost leaves behind is looked for in /proc, which only Linux has");
         var start = new ProcessStartInfo("dotnet", [typeof(Projects.AppHost).Assembly.Location, .. MachineServers.Prefer(args)])
         {
             RedirectStandardOutput = true,

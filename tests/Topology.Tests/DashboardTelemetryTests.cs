@@ -6,7 +6,7 @@ namespace AspireElection.Topology.Tests;
 /// <summary>Asks the real Aspire dashboard what the workers have sent it. In each run Dashboard.Tests looks at the same in a browser.</summary>
 public sealed class DashboardTelemetryTests
 {
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task The_dashboard_has_logs_traces_and_metrics_of_every_worker()
     {
         var open = new Dictionary<string, string> { ["ASPIRE_DASHBOARD_UNSECURED_ALLOW_ANONYMOUS"] = "true", ["ASPIRE_DASHBOARD_API_ENABLED"] = "true" };

@@ -10,7 +10,7 @@ public sealed class LeaderElectionTests
     [Fact]
     public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop_on_postgres() => ElectMigrateAndStopAsync("postgres");
 
-    [Theory, Trait("Run", "all")]
+    [Theory, FullTier]
     [InlineData("redis")]
     [InlineData("etcd")]
     public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop(string store) => ElectMigrateAndStopAsync(store);
@@ -36,7 +36,7 @@ public sealed class LeaderElectionTests
         Assert.Equal(migrated, await MigrationsAsync(topology, after));
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task Replicas_without_a_server_elect_among_themselves_and_a_killed_one_comes_back_as_the_peer_that_it_was()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "quorum");
@@ -57,7 +57,7 @@ public sealed class LeaderElectionTests
         Assert.Contains(restarted, v => v.NodeId == leader.NodeId);
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task An_exited_worker_is_started_again_after_five_seconds()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");

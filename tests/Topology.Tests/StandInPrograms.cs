@@ -1,12 +1,10 @@
-using AspireElection.Tests.Machine;
-
 namespace AspireElection.Topology.Tests;
 
 /// <summary>A folder with commands in the place of programs such as <c>docker</c>, which answer as a test wants it.</summary>
 internal sealed class StandInPrograms : IDisposable
 {
     private readonly string folder = OperatingSystem.IsWindows()
-        ? throw new MissingProgramException("The stand-ins for programs are scripts of /bin/sh")
+        ? throw Xunit.Sdk.SkipException.ForSkip("The stand-ins for programs are scripts of /bin/sh")
         : Directory.CreateTempSubdirectory("election-engine-").FullName;
 
     /// <summary>A PATH that has them first.</summary>

@@ -80,8 +80,7 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task An_incarnation_reclaims_a_seat_whose_grant_never_reached_it_under_a_new_token()
     {
-        if (!Applies(ReclaimsOrphans, "an orphaned seat ends with its session or lease"))
-            return;
+        SkipUnless(ReclaimsOrphans, "an orphaned seat ends with its session or lease");
         var (one, two) = await TwoStoresAsync();
         var candidacy = Stand("node-1");
         var orphan = await Acquire(one, candidacy);

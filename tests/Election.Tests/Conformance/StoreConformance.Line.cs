@@ -21,8 +21,7 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Each_release_wakes_one_waiter_the_best_by_priority()
     {
-        if (!Applies(OrdersByPriority, "it hands over in the order of arrival"))
-            return;
+        SkipUnless(OrdersByPriority, "it hands over in the order of arrival");
         await HandsDown([("node-a", 1), ("node-b", 5), ("node-c", 3), ("node-d", 4), ("node-e", 2)],
             ["node-b", "node-d", "node-c", "node-e", "node-a"]);
     }

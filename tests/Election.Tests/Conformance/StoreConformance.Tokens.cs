@@ -35,8 +35,7 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Tokens_grow_over_a_store_that_lost_its_data()
     {
-        if (!Applies(Wipe is not null, "it cannot lose its data"))
-            return;
+        SkipUnless(Wipe is not null, "it cannot lose its data");
         var before = await Acquire(await StoreAsync(), Stand("node-1"));
         await Wipe!();
         var after = await Acquire(await StoreAsync(), Stand("node-2"));
@@ -51,8 +50,7 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task A_term_from_before_the_loss_of_all_data_is_lost_once_the_next_has_begun()
     {
-        if (!Applies(Wipe is not null, "it cannot lose its data"))
-            return;
+        SkipUnless(Wipe is not null, "it cannot lose its data");
         var (one, two) = await TwoStoresAsync();
         var before = await Acquire(one, Stand("node-1"));
         await Wipe!();
@@ -74,8 +72,7 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task A_seat_known_to_be_held_is_not_taken_before_its_end_from_a_store_that_lost_its_data()
     {
-        if (!Applies(Wipe is not null, "it cannot lose its data"))
-            return;
+        SkipUnless(Wipe is not null, "it cannot lose its data");
         var held = await Acquire(await StoreAsync(), Stand("node-1"));
         await Wipe!();
         var knowing = Stand("node-2");
@@ -90,8 +87,7 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task The_release_of_a_later_term_says_nothing_of_one_that_the_store_has_lost()
     {
-        if (!Applies(Wipe is not null, "it cannot lose its data"))
-            return;
+        SkipUnless(Wipe is not null, "it cannot lose its data");
         var held = await Acquire(await StoreAsync(), Stand("node-1"));
         await Wipe!();
         var knowing = Stand("node-3");

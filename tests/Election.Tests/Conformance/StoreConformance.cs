@@ -1,5 +1,4 @@
 using AspireElection.Timing;
-using Xunit.Abstractions;
 
 namespace AspireElection.Conformance;
 
@@ -8,7 +7,7 @@ namespace AspireElection.Conformance;
 /// fact runs in an election of its own.
 /// </summary>
 /// <typeparam name="TStore">The store; a convention test finds stores that have no subclass.</typeparam>
-public abstract partial class StoreConformance<TStore>(ITestOutputHelper output) : StoreFacts
+public abstract partial class StoreConformance<TStore> : StoreFacts
     where TStore : IElectionStore
 {
     /// <summary>A new client of the same store: several clients stand for several processes.</summary>
@@ -71,11 +70,7 @@ public abstract partial class StoreConformance<TStore>(ITestOutputHelper output)
         Assert.True(actual >= timestamp - Ticks(Precision),
             $"{TimeSpan.FromSeconds((double)(timestamp - actual) / Clock.TimestampFrequency).TotalMilliseconds} ms too early");
 
-    /// <summary>Says why a fact does not apply; a fact that passes in silence would look like a kept promise.</summary>
-    protected bool Applies(bool capability, string otherwise)
-    {
-        if (!capability)
-            output.WriteLine($"Does not apply to {typeof(TStore).Name}: {otherwise}.");
-        return capability;
-    }
+    /// <summary>Skips a test of a capability that the store does not have.</summary>
+    private static void SkipUnless(bool capability, string reason) =>
+        Assert.SkipUnless(capability, $"Does not apply to {typeof(TStore).Name}: {reason}.");
 }

@@ -22,9 +22,9 @@ public abstract class StoreFacts(string? election = null) : IAsyncLifetime
     /// <summary>Cancelled at the end of the fact.</summary>
     protected CancellationToken Ending => _ending.Token;
 
-    public virtual Task InitializeAsync() => Task.CompletedTask;
+    public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         await _ending.CancelAsync();
         foreach (var kept in _kept)

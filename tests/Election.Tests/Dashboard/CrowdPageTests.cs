@@ -2,7 +2,6 @@ using System.Collections;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Words;
-using Xunit.Abstractions;
 
 namespace AspireElection.Dashboard;
 

@@ -22,9 +22,9 @@ public abstract class PageFacts : IAsyncLifetime
 
     protected IElectionStore Memory => field ??= Own(new InProcessStore(BootClock.Instance));
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var owned in _owned)
             await owned.DisposeAsync();

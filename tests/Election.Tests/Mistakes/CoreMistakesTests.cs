@@ -2,7 +2,6 @@ using System.Reflection;
 using AspireElection.Tests.Simulation;
 using AspireElection.Tests.Simulation.Histories;
 using AspireElection.Tests.Stores.Quorum.Histories;
-using Xunit.Abstractions;
 
 namespace AspireElection.Tests.Mistakes;
 
@@ -20,19 +19,19 @@ public sealed class CoreMistakesTests(ITestOutputHelper output)
     public void Each_mistake_has_its_place_in_the_library() =>
         Assert.Empty(LibraryCompiler.Misplaced([.. CoreMistakes.All, .. SharedSessionMistakes.All, .. SimulatedStoreMistakes.OfRedis, .. SimulatedStoreMistakes.OfEtcd, .. SimulatedStoreMistakes.OfFiles, .. RaftMistakes.All]));
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public void Each_mistake_in_the_core_is_caught() => Catch(CoreMistakes.All, string.Empty);
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public void Each_mistake_with_shared_sessions_is_caught_by_a_history() => Catch(SharedSessionMistakes.All, nameof(StoreKind.Session));
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public void Each_mistake_of_the_Redis_store_is_caught_by_a_history() => Catch(SimulatedStoreMistakes.OfRedis, nameof(StoreKind.Lease));
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public void Each_mistake_of_the_etcd_store_is_caught_by_a_history() => Catch(SimulatedStoreMistakes.OfEtcd, nameof(StoreKind.Queue));
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public void Each_mistake_of_the_file_store_is_caught_by_a_history() => Catch(SimulatedStoreMistakes.OfFiles, nameof(StoreKind.Folder));
 
     private void Catch(IReadOnlyList<Mistake> mistakes, string store) => MistakeHunt.Catch(output, mistakes, (world, mistake) =>

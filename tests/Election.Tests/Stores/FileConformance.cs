@@ -1,12 +1,11 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores;
 
 /// <summary>Several stores on one folder are to each other as several processes are.</summary>
-public sealed class FileConformance(ITestOutputHelper output) : StoreConformance<FileStore>(output)
+public sealed class FileConformance : StoreConformance<FileStore>
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("file-store-").FullName;
 
@@ -30,7 +29,7 @@ public sealed class FileConformance(ITestOutputHelper output) : StoreConformance
         return Task.CompletedTask;
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

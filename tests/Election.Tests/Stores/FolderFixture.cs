@@ -13,7 +13,7 @@ public abstract class FolderFixture() : StoreFacts("jobs")
 
     internal StoreFolder Layout => new(Folder, BootClock.Instance);
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         Directory.Delete(Folder, recursive: true);

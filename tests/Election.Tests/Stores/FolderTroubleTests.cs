@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores;
 

@@ -1,11 +1,10 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.InProcess;
 using AspireElection.Timing;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores;
 
-public sealed class InProcessConformance(ITestOutputHelper output) : StoreConformance<InProcessStore>(output)
+public sealed class InProcessConformance : StoreConformance<InProcessStore>
 {
     private readonly InProcessStore _store = new(BootClock.Instance);
 

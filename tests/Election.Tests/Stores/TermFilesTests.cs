@@ -1,6 +1,5 @@
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores;
 

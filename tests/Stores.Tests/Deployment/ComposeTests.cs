@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 /// <summary><c>deploy/compose.yaml</c>, and its workers without an engine.</summary>
 public sealed class ComposeTests
 {
-    [FactWith("docker-compose")]
+    [Fact]
     public async Task Compose_takes_the_file_and_asks_for_the_password()
     {
         string[] check = ["-f", ComposeFile.Path, "config", "--quiet"];

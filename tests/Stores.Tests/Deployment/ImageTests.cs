@@ -10,7 +10,7 @@ public sealed class ImageTests
     [Fact]
     public Task The_image_of_a_worker_has_the_name_that_deployments_use_and_runs_without_root() => CheckAsync("Workers", Images.Worker);
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public Task So_does_that_of_the_page() => CheckAsync("Dashboard", Images.Dashboard);
 
     private static async Task CheckAsync(string project, string name)

@@ -8,7 +8,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 [Collection(SharedKubernetes.Name)]
 public sealed class KubernetesTests(KubernetesServer server)
 {
-    [FactWith("kubectl", KubernetesServer.Variable)]
+    [Fact]
     public async Task An_API_server_takes_every_resource()
     {
         using var home = new LockFolder();

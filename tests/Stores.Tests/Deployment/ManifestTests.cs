@@ -25,7 +25,7 @@ public sealed class ManifestTests : IDisposable
     [InlineData("quorum", "PEERS", "DATA_DIR", "ELECTION_CLUSTER_KEY")]
     public Task The_containers_of_a_manifest_elect_through_its_store(string store, params string[] needed) => ElectAsync(store, needed);
 
-    [Theory, Trait("Run", "all")]
+    [Theory, FullTier]
     [InlineData("redis", "ConnectionStrings__redis")]
     [InlineData("etcd", "ConnectionStrings__etcd")]
     [InlineData("file", "LOCK_DIR")]

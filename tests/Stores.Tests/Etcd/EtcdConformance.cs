@@ -1,13 +1,12 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Etcd;
 using AspireElection.Stores.Tests.Servers;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
 /// <summary>The conformance suite on a server of its own, which it restarts empty.</summary>
-public sealed class EtcdConformance(EtcdServer server, ITestOutputHelper output)
-    : StoreConformance<EtcdStore>(output), IClassFixture<EtcdServer>
+public sealed class EtcdConformance(EtcdServer server)
+    : StoreConformance<EtcdStore>, IClassFixture<EtcdServer>
 {
     protected override Func<Task>? Wipe => WipeAsync;
 

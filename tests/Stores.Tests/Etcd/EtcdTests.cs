@@ -21,7 +21,7 @@ public abstract class EtcdTests(EtcdServer server) : StoreFacts, IClassFixture<E
 
     internal EtcdCalls Admin => _admin ??= Calls(Server.ConnectionString);
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         _admin?.Dispose();

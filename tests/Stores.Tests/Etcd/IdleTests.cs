@@ -1,6 +1,5 @@
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Etcd;
 

@@ -1,5 +1,4 @@
 using AspireElection.Faults.Harness;
-using Xunit.Abstractions;
 
 namespace AspireElection.Faults;
 
@@ -17,7 +16,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     [InlineData("quorum")]
     public Task The_next_one_leads_at_once_and_a_second_death_waits_for_the_lease(string store) => KillTwoAsync(store);
 
-    [Theory, Trait("Run", "all")]
+    [Theory, FullTier]
     [InlineData("file")]
     [InlineData("etcd")]
     public Task Also_on_the_other_stores(string store) => KillTwoAsync(store);

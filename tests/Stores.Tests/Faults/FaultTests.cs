@@ -1,7 +1,5 @@
 using System.Globalization;
 using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Kubernetes;
-using Xunit.Abstractions;
 
 namespace AspireElection.Faults;
 
@@ -43,7 +41,7 @@ public sealed class FaultsOnRedis(StoreCluster clusters, ITestOutputHelper outpu
     [Theory, MemberData(nameof(Hardest))]
     public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
 
-    [Theory, MemberData(nameof(Rest)), Trait("Run", "all")]
+    [Theory, MemberData(nameof(Rest)), FullTier]
     public Task Elsewhere(string fault) => RunAsync(fault);
 }
 
@@ -61,7 +59,7 @@ public sealed class FaultsOnConnectedRedis(StoreCluster clusters, ITestOutputHel
     [Theory, MemberData(nameof(Hardest))]
     public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
 
-    [Theory, MemberData(nameof(Rest)), Trait("Run", "all")]
+    [Theory, MemberData(nameof(Rest)), FullTier]
     public Task Elsewhere(string fault) => RunAsync(fault);
 }
 
@@ -76,7 +74,7 @@ public sealed class FaultsOnPostgres(StoreCluster clusters, ITestOutputHelper ou
     [Theory, MemberData(nameof(Hardest))]
     public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
 
-    [Theory, MemberData(nameof(Rest)), Trait("Run", "all")]
+    [Theory, MemberData(nameof(Rest)), FullTier]
     public Task Elsewhere(string fault) => RunAsync(fault);
 }
 
@@ -95,12 +93,11 @@ public sealed class FaultsOnEtcd(StoreCluster clusters, ITestOutputHelper output
     [Theory, MemberData(nameof(Hardest))]
     public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
 
-    [Theory, MemberData(nameof(Rest)), Trait("Run", "all")]
+    [Theory, MemberData(nameof(Rest)), FullTier]
     public Task Elsewhere(string fault) => RunAsync(fault);
 }
 
 [Collection(FaultLanes.First)]
-[TestCaseOrderer(NeedsKubernetes.Name, "Stores.Tests")]
 public sealed class FaultsOnKubernetes(StoreCluster clusters, ITestOutputHelper output) : FaultTests("kubernetes", clusters, output)
 {
     public static TheoryData<string> Hardest => On("kubernetes", hardest: true);
@@ -110,7 +107,7 @@ public sealed class FaultsOnKubernetes(StoreCluster clusters, ITestOutputHelper 
     [Theory, MemberData(nameof(Hardest))]
     public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
 
-    [Theory, MemberData(nameof(Rest)), Trait("Run", "all")]
+    [Theory, MemberData(nameof(Rest)), FullTier]
     public Task Elsewhere(string fault) => RunAsync(fault);
 }
 
@@ -125,7 +122,7 @@ public sealed class FaultsOnQuorum(StoreCluster clusters, ITestOutputHelper outp
     [Theory, MemberData(nameof(Hardest))]
     public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
 
-    [Theory, MemberData(nameof(Rest)), Trait("Run", "all")]
+    [Theory, MemberData(nameof(Rest)), FullTier]
     public Task Elsewhere(string fault) => RunAsync(fault);
 }
 
@@ -139,6 +136,6 @@ public sealed class FaultsOnFiles(StoreCluster clusters, ITestOutputHelper outpu
     [Theory, MemberData(nameof(Hardest))]
     public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
 
-    [Theory, MemberData(nameof(Rest)), Trait("Run", "all")]
+    [Theory, MemberData(nameof(Rest)), FullTier]
     public Task Elsewhere(string fault) => RunAsync(fault);
 }

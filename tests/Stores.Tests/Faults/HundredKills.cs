@@ -1,11 +1,10 @@
 using System.Globalization;
 using AspireElection.Faults.Harness;
-using Xunit.Abstractions;
 
 namespace AspireElection.Faults;
 
 /// <summary>The leader is killed at a random phase of its lease, again and again.</summary>
-[Collection(FaultLanes.Third), Trait("Run", "all")]
+[Collection(FaultLanes.Third), FullTier]
 public sealed class HundredKills(ITestOutputHelper output)
 {
     private static readonly TimeSpan Lease = TimeSpan.FromMilliseconds(300);

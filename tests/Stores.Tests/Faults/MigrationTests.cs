@@ -20,7 +20,7 @@ public sealed class MigrationTests
     [Fact]
     public Task The_database_is_killed_in_the_middle() => RunAsync("middle", "database killed");
 
-    [Theory, Trait("Run", "all")]
+    [Theory, FullTier]
     [InlineData("before", "database restarted")]
     [InlineData("before", "leader killed")]
     [InlineData("middle", "database restarted")]

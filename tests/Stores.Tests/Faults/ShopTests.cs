@@ -18,9 +18,9 @@ public sealed class ShopTests : IAsyncLifetime
     private readonly Dictionary<string, Process> _nodes = [];
     private (string Name, RealServer Server) _store;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var node in _nodes.Values)
         {

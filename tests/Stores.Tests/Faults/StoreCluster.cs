@@ -9,9 +9,9 @@ public sealed class StoreCluster : IAsyncLifetime
 
     private Cluster? _cluster;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => ForgetAsync();
+    public async ValueTask DisposeAsync() => await ForgetAsync();
 
     internal async Task<Cluster> OnAsync(string store)
     {

@@ -11,7 +11,7 @@ public sealed class TwinTests
     [Fact]
     public Task Never_both_lead_on_redis() => RunAsync("redis", kills: 1);
 
-    [Theory, Trait("Run", "all")]
+    [Theory, FullTier]
     [InlineData("postgres")]
     [InlineData("etcd")]
     [InlineData("file")]

@@ -2,20 +2,18 @@ using AspireElection.Conformance;
 using AspireElection.Stores.Kubernetes;
 using AspireElection.Stores.Tests.Servers;
 using k8s;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
 /// <summary>The conformance suite on a real API server. All that an election leaves there is its Leases: without them it has lost its data.</summary>
 [Collection(SharedKubernetes.Name)]
-[TestCaseOrderer(NeedsKubernetes.Name, "Stores.Tests")]
-public sealed class KubernetesConformance(KubernetesServer server, ITestOutputHelper output) : StoreConformance<KubernetesStore>(output)
+public sealed class KubernetesConformance(KubernetesServer server) : StoreConformance<KubernetesStore>
 {
     private string _space = "";
 
     protected override Func<Task>? Wipe => WipeAsync;
 
-    public override async Task InitializeAsync() => _space = await server.NewNamespaceAsync();
+    public override async ValueTask InitializeAsync() => _space = await server.NewNamespaceAsync();
 
     protected override Task<KubernetesStore> CreateStoreAsync() => Task.FromResult(server.Store(_space));
 

@@ -8,7 +8,6 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 
 /// <summary>What the tests on a real API server have in common; each has a namespace of its own.</summary>
 [Collection(SharedKubernetes.Name)]
-[TestCaseOrderer(NeedsKubernetes.Name, "Stores.Tests")]
 public abstract class KubernetesFacts(KubernetesServer server) : StoreFacts("night-run")
 {
     protected KubernetesServer Server { get; } = server;
@@ -17,13 +16,13 @@ public abstract class KubernetesFacts(KubernetesServer server) : StoreFacts("nig
 
     protected IKubernetes Client { get; private set; } = null!;
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         Client = Server.Client();
         Space = await Server.NewNamespaceAsync();
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         Client.Dispose();

@@ -3,7 +3,6 @@ using AspireElection.Faults;
 using AspireElection.Faults.Harness;
 using AspireElection.Stores.Tests.Servers;
 using StackExchange.Redis;
-using Xunit.Abstractions;
 
 namespace AspireElection.Load;
 
@@ -17,7 +16,7 @@ public sealed class LoadTests(ITestOutputHelper output)
 
     private readonly Dictionary<(string Election, string Node, long Term), CrowdReign> _reigns = [];
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task A_thousand_candidates_in_one_election_on_redis()
     {
         await using var server = new RedisServer();
@@ -25,7 +24,7 @@ public sealed class LoadTests(ITestOutputHelper output)
         await RunAsync("redis", server, processes: 4, elections: 1, candidates: 250, Lease * 2, () => RequestsOfRedisAsync(server));
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task Two_thousand_elections_in_one_process_on_redis()
     {
         await using var server = new RedisServer();
@@ -33,7 +32,7 @@ public sealed class LoadTests(ITestOutputHelper output)
         await RunAsync("redis", server, processes: 2, elections: 2000, candidates: 1, Lease, () => RequestsOfRedisAsync(server));
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task Two_hundred_candidates_in_one_election_on_postgres()
     {
         await using var server = new PostgresServer();
@@ -41,7 +40,7 @@ public sealed class LoadTests(ITestOutputHelper output)
         await RunAsync("postgres", server, processes: 2, elections: 1, candidates: 100, Lease, () => RequestsOfPostgresAsync(server));
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task Five_hundred_elections_in_one_process_on_postgres()
     {
         await using var server = new PostgresServer();

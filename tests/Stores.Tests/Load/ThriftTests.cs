@@ -3,7 +3,6 @@ using System.Globalization;
 using AspireElection.FaultNodes;
 using AspireElection.Faults;
 using AspireElection.Stores.Tests.Servers;
-using Xunit.Abstractions;
 
 namespace AspireElection.Load;
 
@@ -17,10 +16,10 @@ public sealed class ThriftTests(ITestOutputHelper output)
     /// <summary>With all else that an election does meanwhile: 75 to 110 as a rule. A timer and a task for each slice of each wait made it 130 to 230.</summary>
     private const int MicrosecondsPerRenewal = 130;
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public Task Two_thousand_elections_in_one_process_on_redis_are_thrifty() => AreThrifty(2_000, TimeSpan.FromSeconds(1));
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public Task Ten_thousand_elections_in_one_process_on_redis_are_thrifty() => AreThrifty(10_000, TimeSpan.FromSeconds(10));
 
     private async Task AreThrifty(int elections, TimeSpan lease)

@@ -1,13 +1,13 @@
 using System.Reflection;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Mistakes;
-using Xunit.Abstractions;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace AspireElection.Stores.Tests.Mistakes;
 
 /// <summary>Runs facts of this assembly in a mistaken world, as xunit runs them in this one, on servers of this one.</summary>
-internal sealed class FactRun(MistakenWorld world, IReadOnlyList<RealServer> servers) : ITestOutputHelper
+internal sealed class FactRun(MistakenWorld world, IReadOnlyList<RealServer> servers)
 {
     /// <summary>Above every bound of the facts themselves.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
@@ -17,7 +17,7 @@ internal sealed class FactRun(MistakenWorld world, IReadOnlyList<RealServer> ser
     {
         var method = world.Copy(fact.Class).GetMethod(fact.Method)
             ?? throw new InvalidOperationException($"{fact.Class.Name} has no fact {fact.Method} any more.");
-        var data = fact.Data is { } one ? [one] : method.GetCustomAttributes<DataAttribute>().SelectMany(d => d.GetData(method)).ToList();
+        var data = fact.Data is { } one ? [one] : await DataOfAsync(method);
         foreach (var values in data.Count > 0 ? data : [[]])
         {
             if (await ComplaintOfAsync(method, values) is { } complaint)
@@ -27,14 +27,13 @@ internal sealed class FactRun(MistakenWorld world, IReadOnlyList<RealServer> ser
         return null;
     }
 
-    public void WriteLine(string message)
+    private static async Task<List<object?[]>> DataOfAsync(MethodInfo method)
     {
-        // What facts measure is of no interest in a world with a mistake.
-    }
-
-    public void WriteLine(string format, params object[] args)
-    {
-        // See above.
+        await using var disposals = new DisposalTracker();
+        List<object?[]> rows = [];
+        foreach (var attribute in method.GetCustomAttributes<DataAttribute>())
+            rows.AddRange((await attribute.GetData(method, disposals)).Select(row => row.GetData()));
+        return rows;
     }
 
     private async Task<string?> ComplaintOfAsync(MethodInfo method, object?[] values)
@@ -44,7 +43,7 @@ internal sealed class FactRun(MistakenWorld world, IReadOnlyList<RealServer> ser
         var lifetime = facts as IAsyncLifetime;
         try
         {
-            await (lifetime?.InitializeAsync() ?? Task.CompletedTask).WaitAsync(s_limit);
+            await (lifetime?.InitializeAsync().AsTask() ?? Task.CompletedTask).WaitAsync(s_limit);
             await ((Task)method.Invoke(facts, values)!).WaitAsync(s_limit);
             return null;
         }
@@ -56,12 +55,12 @@ internal sealed class FactRun(MistakenWorld world, IReadOnlyList<RealServer> ser
         }
         finally
         {
-            await (lifetime?.DisposeAsync() ?? Task.CompletedTask).WaitAsync(s_limit);
+            await (lifetime?.DisposeAsync().AsTask() ?? Task.CompletedTask).WaitAsync(s_limit);
         }
     }
 
     private object ArgumentOf(ParameterInfo parameter) => parameter.ParameterType == typeof(ITestOutputHelper)
-        ? this
+        ? TestContext.Current.TestOutputHelper!
         : servers.Single(s => s.GetType().Name == parameter.ParameterType.Name).AttachedAs(parameter.ParameterType);
 }
 

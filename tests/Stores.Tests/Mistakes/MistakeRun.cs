@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Mistakes;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Mistakes;
 
@@ -10,7 +9,7 @@ public sealed class RedisMistakesTests(ITestOutputHelper output)
 {
     // Compiling takes both cores, and the pool of the process with them: tests beside it would miss their bounds.
     [Fact]
-    [Trait("Run", "all")]
+    [FullTier]
     public async Task Each_mistake_in_a_script_is_caught()
     {
         await using var server = new RedisServer();
@@ -18,7 +17,7 @@ public sealed class RedisMistakesTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Run", "all")]
+    [FullTier]
     public async Task Each_mistake_in_a_script_that_lets_nothing_happen_is_caught()
     {
         await using var server = new RedisServer();
@@ -31,7 +30,7 @@ public sealed class PostgresMistakesTests(ITestOutputHelper output)
 {
     // Compiling takes both cores, and the pool of the process with them: tests beside it would miss their bounds.
     [Fact]
-    [Trait("Run", "all")]
+    [FullTier]
     public async Task Each_mistake_in_a_statement_is_caught()
     {
         await using var server = new PostgresServer();
@@ -39,7 +38,7 @@ public sealed class PostgresMistakesTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Run", "all")]
+    [FullTier]
     public async Task Each_mistake_in_a_statement_that_lets_nothing_happen_is_caught()
     {
         await using var server = new PostgresServer();
@@ -52,7 +51,7 @@ public sealed class EtcdMistakesTests(ITestOutputHelper output)
 {
     // Compiling takes both cores, and the pool of the process with them: tests beside it would miss their bounds.
     [Fact]
-    [Trait("Run", "all")]
+    [FullTier]
     public async Task Each_mistake_is_caught()
     {
         await using var server = new EtcdServer();

@@ -1,6 +1,5 @@
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
@@ -11,7 +10,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     private const string Beat = "SELECT last_heartbeat FROM node_records WHERE election = $1 AND id = 'follower'";
 
     [Fact]
-    [Trait("Run", "all")]
+    [FullTier]
     public async Task At_default_settings_an_idle_follower_does_one_round_trip_in_ten_seconds()
     {
         await using var proxy = new CountingProxy(Server.Port);

@@ -42,7 +42,7 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
         Assert.Equal(1, await AskAsync<long>("SELECT count(*) FROM election_terms JOIN pg_stat_activity ON pid = backend_pid WHERE election = $1", Election));
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task It_stands_in_line_anew_after_the_longest_wait()
     {
         const string Waits = "SELECT max(query_start) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 patient' AND wait_event = 'advisory'";

@@ -2,12 +2,11 @@ using AspireElection.Conformance;
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
 using Npgsql;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
 [Collection(SharedPostgres.Name)]
-public sealed class PostgresConformance(PostgresServer server, ITestOutputHelper output) : StoreConformance<PostgresStore>(output)
+public sealed class PostgresConformance(PostgresServer server) : StoreConformance<PostgresStore>
 {
     private readonly NpgsqlDataSource _source = NpgsqlDataSource.Create(server.ConnectionString);
 
@@ -19,7 +18,7 @@ public sealed class PostgresConformance(PostgresServer server, ITestOutputHelper
     /// <summary>Who waits behind a better one tries after this time.</summary>
     protected override TimeSpan Turn => TimeSpan.FromMilliseconds(90);
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         await _source.DisposeAsync();

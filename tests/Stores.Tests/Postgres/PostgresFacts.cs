@@ -15,7 +15,7 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
 
     protected NpgsqlDataSource Source => _source ??= NpgsqlDataSource.Create(Server.ConnectionString);
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         if (_source is not null)

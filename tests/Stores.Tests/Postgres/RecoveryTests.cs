@@ -14,7 +14,7 @@ public sealed class RecoveryTests : HarmedServerFacts
 
     private int _stopped;
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (_stopped != 0)
             Signal.Send(_stopped, Signal.Continue);
@@ -57,7 +57,7 @@ public sealed class RecoveryTests : HarmedServerFacts
     [Fact]
     public Task After_a_promotion_a_term_is_waited_out() => PromoteAsync(released: false);
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public Task After_a_promotion_a_released_term_is_waited_out() => PromoteAsync(released: true);
 
     private async Task PromoteAsync(bool released)

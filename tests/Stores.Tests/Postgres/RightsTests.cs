@@ -14,13 +14,13 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     private readonly string _name = $"rights_{Guid.NewGuid():N}";
     private readonly TimeSpan _lease = TimeSpan.FromSeconds(2);
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         await Server.QueryAsync($"CREATE ROLE {_name} LOGIN PASSWORD '{Secret}'");
         await Server.QueryAsync($"CREATE DATABASE {_name}");
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         await Server.QueryAsync($"DROP DATABASE IF EXISTS {_name} WITH (FORCE)");

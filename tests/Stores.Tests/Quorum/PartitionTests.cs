@@ -34,7 +34,7 @@ public sealed class PartitionTests
         await peers.UntilAsync(async () => (await peers.GetAsync(old, "/health")).Status == 200, "the old leader is well again");
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task Only_eligible_peers_lead_and_one_made_eligible_later_may()
     {
         await using var peers = await PartedPeers.StartAsync(3, "--lease-duration 1s --initial-leader a");
@@ -53,7 +53,7 @@ public sealed class PartitionTests
         Assert.NotEqual("a", next.Node);
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task A_peer_with_another_key_or_list_takes_no_part_and_says_why_and_the_others_lead_without_it()
     {
         await using var peers = await PartedPeers.StartAsync(3);
@@ -70,7 +70,7 @@ public sealed class PartitionTests
         }
     }
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task A_second_process_under_a_peer_s_name_is_refused_in_one_line()
     {
         await using var peers = await PartedPeers.StartAsync(1);

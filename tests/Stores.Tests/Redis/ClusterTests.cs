@@ -19,7 +19,7 @@ public sealed class ClusterTests : IAsyncLifetime
 
     private string Settings => $"{string.Join(",", _servers.Select(s => $"127.0.0.1:{s.Port}"))},password={_servers[0].Password},allowAdmin=true";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var password = string.Empty;
         for (var i = 0; i < 3; i++)
@@ -33,7 +33,7 @@ public sealed class ClusterTests : IAsyncLifetime
         await MeetAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var server in _servers)
             await server.DisposeAsync();

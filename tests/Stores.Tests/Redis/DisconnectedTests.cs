@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Workers;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Redis;
 

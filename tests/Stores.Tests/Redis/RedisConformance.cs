@@ -3,20 +3,19 @@ using AspireElection.Stores.Redis;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Redis;
 
 /// <summary>The conformance suite on a server of its own, which it wipes.</summary>
-public sealed class RedisConformance(RedisServer server, ITestOutputHelper output)
-    : StoreConformance<RedisStore>(output), IClassFixture<RedisServer>
+public sealed class RedisConformance(RedisServer server)
+    : StoreConformance<RedisStore>, IClassFixture<RedisServer>
 {
     private readonly List<IConnectionMultiplexer> _connections = [];
     private IConnectionMultiplexer? _admin;
 
     protected override Func<Task>? Wipe => WipeAsync;
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         foreach (var connection in _connections)

@@ -16,9 +16,9 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
 
     protected IDatabase Admin => _admin!.GetDatabase();
 
-    public override async Task InitializeAsync() => _admin = await ConnectAsync(Server.AdminConnectionString);
+    public override async ValueTask InitializeAsync() => _admin = await ConnectAsync(Server.AdminConnectionString);
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         foreach (var connection in _connections)

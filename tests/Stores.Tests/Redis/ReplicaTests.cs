@@ -16,7 +16,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     private IDatabase _replicaAdmin = null!;
     private TcpProxy _address = null!;
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
         await _replica.StartAsync();
@@ -28,7 +28,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         _address = new TcpProxy(Server.Port);
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         await _address.DisposeAsync();

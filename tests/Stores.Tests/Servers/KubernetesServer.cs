@@ -9,7 +9,7 @@ using k8s.Models;
 namespace AspireElection.Stores.Tests.Servers;
 
 /// <summary>A real API server without a cluster, over an etcd of its own. Where none is named nothing is started, and its tests are skipped.</summary>
-public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime, IAsyncDisposable
+public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
 {
     /// <summary>Names a program that starts one: <c>start FOLDER PORT ETCD_URL</c> prints its process id once it is ready.</summary>
     public const string Variable = "KUBERNETES_SERVER_START";
@@ -45,7 +45,7 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime, IAsyncDisp
         return (await client.CoreV1.CreateNamespaceAsync(space)).Metadata.Name;
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (Program is null)
             return;
@@ -124,8 +124,6 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime, IAsyncDisp
             return false;
         }
     }
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 }
 
 /// <summary>Tests of this collection share one API server; each uses a namespace of its own.</summary>

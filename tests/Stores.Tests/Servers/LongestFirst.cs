@@ -4,9 +4,10 @@ using AspireElection.Stores.Tests.Etcd;
 using AspireElection.Stores.Tests.Postgres;
 using AspireElection.Stores.Tests.Redis;
 using AspireElection.Workers;
-using Xunit.Abstractions;
+using Xunit.Sdk;
+using Xunit.v3;
 
-[assembly: TestCollectionOrderer("AspireElection.Stores.Tests.Servers.LongestFirst", "Stores.Tests")]
+[assembly: TestCollectionOrderer<AspireElection.Stores.Tests.Servers.LongestFirst>]
 
 namespace AspireElection.Stores.Tests.Servers;
 
@@ -35,12 +36,13 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(TransitionsTests),
     ];
 
-    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections
-            .OrderBy(c => c.DisplayName is FaultLanes.First or FaultLanes.Second or FaultLanes.Third)
-            .ThenBy(c => Array.FindIndex(Longest, name => IsCalled(c, name)) is >= 0 and var place ? place : Longest.Length);
+    public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
+        where T : ITestCollection =>
+        [.. testCollections
+            .OrderBy(c => c.TestCollectionDisplayName is FaultLanes.First or FaultLanes.Second or FaultLanes.Third)
+            .ThenBy(c => Array.FindIndex(Longest, name => IsCalled(c, name)) is >= 0 and var place ? place : Longest.Length)];
 
     /// <summary>A class without a collection of its own is one, and called after it.</summary>
     private static bool IsCalled(ITestCollection collection, string name) =>
-        collection.DisplayName == name || collection.DisplayName.EndsWith($".{name}", StringComparison.Ordinal);
+        collection.TestCollectionDisplayName == name || collection.TestCollectionDisplayName.EndsWith($".{name}", StringComparison.Ordinal);
 }

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Tests.Servers;
 
 /// <summary>A server of this machine, started for tests on a free port; can be killed, frozen and started again.</summary>
 /// <remarks>As a collection fixture it is started once for the assembly; a test that harms it starts one of its own.</remarks>
-public abstract class RealServer : IHarmedServer, IAsyncLifetime, IAsyncDisposable
+public abstract class RealServer : IHarmedServer, IAsyncLifetime
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
     private readonly LocalServer _server;
@@ -27,7 +27,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime, IAsyncDisposab
     /// <summary>For StackExchange.Redis or Npgsql.</summary>
     public string ConnectionString => _server.ConnectionString;
 
-    public Task InitializeAsync() => StartAsync();
+    public async ValueTask InitializeAsync() => await StartAsync();
 
     /// <summary>Returns when the server answers; with the data that an earlier run left.</summary>
     public async Task StartAsync()
@@ -96,8 +96,6 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime, IAsyncDisposab
         if (_inUse is not null) await _inUse.DisposeAsync();
         if (Directory.Exists(_server.Folder)) Directory.Delete(_server.Folder, recursive: true);
     }
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     /// <summary>One attempt to talk to the server; any exception of its client means "not yet".</summary>
     internal abstract Task AskAsync(CancellationToken cancellation);

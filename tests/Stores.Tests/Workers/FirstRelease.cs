@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using AspireElection.Tests.Machine;
 
 namespace AspireElection.Workers;
 
@@ -12,7 +11,7 @@ internal static class FirstRelease
     private static readonly Lazy<string> Built = new(Build);
 
     /// <summary>Its <c>Workers.dll</c>.</summary>
-    /// <exception cref="MissingProgramException">The repository has no history, or its build failed.</exception>
+    /// <exception cref="Xunit.Sdk.SkipException">The repository has no history, or its build failed.</exception>
     public static string Worker => Built.Value;
 
     private static string Build()
@@ -49,6 +48,6 @@ internal static class FirstRelease
         if (!process.WaitForExit(Limit))
             process.Kill(entireProcessTree: true);
         if (process.ExitCode != 0)
-            throw new MissingProgramException($"the worker of {Commit} cannot be built: {program} ended with {process.ExitCode}: {(complaints.Result + output.Result).Trim().Split('\n')[^1]}");
+            throw Xunit.Sdk.SkipException.ForSkip($"the worker of {Commit} cannot be built: {program} ended with {process.ExitCode}: {(complaints.Result + output.Result).Trim().Split('\n')[^1]}");
     }
 }

@@ -17,9 +17,9 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     private readonly string _election = $"records-{Guid.NewGuid():N}";
     private readonly NpgsqlDataSource _source = NpgsqlDataSource.Create(postgres.ConnectionString);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _workers.DisposeAsync();
         await _source.DisposeAsync();

@@ -66,9 +66,9 @@ public sealed class RollingUpdateTests : IAsyncLifetime
             Assert.True(next.Term > one.Term && next.Begin >= one.End, $"Term {next.Term} began before {one.Term} had ended.\n{_started.Printed()}");
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _started.DisposeAsync();
         if (_ground is not null)

@@ -6,7 +6,6 @@ using AspireElection.Stores.Tests.Redis;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
-using Xunit.Abstractions;
 
 namespace AspireElection.Workers;
 

@@ -53,7 +53,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     [Fact]
     public Task A_server_that_is_away_at_the_start_is_waited_for() => WaitForAsync("postgres");
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public Task Redis_that_is_away_at_the_start_is_waited_for() => WaitForAsync("redis");
 
     private static async Task WaitForAsync(string store)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Xunit.Abstractions;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
@@ -18,7 +17,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [Fact]
     public void Histories_keep_every_rule() => Explore(FromEnvironment("HISTORIES", Usual));
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public void Many_histories_keep_every_rule() => Explore(FromEnvironment("HISTORIES", Long));
 
     [Theory]

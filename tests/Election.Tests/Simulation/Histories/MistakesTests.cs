@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>The checkers are shown to fail: each mistake that is built into the world is noticed.</summary>

@@ -9,7 +9,7 @@ public sealed class LedgerTests : StoreFacts
     private Term _term = null!;
 
     /// <summary>The first of three leads.</summary>
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         _peers = Keep(await PeersInProcess.StartAsync(3));
         _term = (await Acquire(_peers.Stores[0], Stand("p1"))).Term;

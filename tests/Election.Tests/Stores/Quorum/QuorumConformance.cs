@@ -1,10 +1,9 @@
 using AspireElection.Conformance;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>Three peers, of which the suite is given one after the other.</summary>
-public sealed class QuorumConformance(ITestOutputHelper output) : StoreConformance<QuorumStore>(output)
+public sealed class QuorumConformance : StoreConformance<QuorumStore>
 {
     private readonly Dictionary<(string Election, long Invented), Grant> _granted = [];
     private readonly Dictionary<string, (IElectionStore Store, Term Term, long Invented)> _holds = [];
@@ -15,9 +14,9 @@ public sealed class QuorumConformance(ITestOutputHelper output) : StoreConforman
     /// <summary>A peer that was granted a term without telling its candidate gives it back at once.</summary>
     protected override bool ReclaimsOrphans => false;
 
-    public override async Task InitializeAsync() => _peers = await PeersInProcess.StartAsync(3);
+    public override async ValueTask InitializeAsync() => _peers = await PeersInProcess.StartAsync(3);
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         await _peers.DisposeAsync();

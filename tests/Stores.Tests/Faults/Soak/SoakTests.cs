@@ -1,5 +1,4 @@
 using AspireElection.Tests.Mistakes;
-using Xunit.Abstractions;
 
 namespace AspireElection.Faults.Soaks;
 
@@ -9,7 +8,7 @@ public sealed class SoakTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(60);
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public async Task A_minute_of_random_faults()
     {
         var soak = new Soak(Soak.StoresHere, Duration, Environment.TickCount, output.WriteLine);

@@ -3,7 +3,6 @@ using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using Npgsql;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Postgres.Many;
 
@@ -23,14 +22,14 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
     private readonly string _user = $"many_{Guid.NewGuid():N}";
     private int _mostConnections;
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
         await Server.QueryAsync($"CREATE ROLE {_user} LOGIN PASSWORD '{Server.Password}' CONNECTION LIMIT {Connections}");
         await Server.QueryAsync($"CREATE DATABASE {_user} OWNER {_user}");
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_candidates.Select(c => c.StopAsync()));
         await base.DisposeAsync();

@@ -2,7 +2,6 @@ using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using Npgsql;
-using Xunit.Abstractions;
 
 namespace AspireElection.Stores.Tests.Postgres.Many;
 
@@ -104,7 +103,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
-    [Trait("Run", "all")]
+    [FullTier]
     public async Task Five_thousand_seats_of_a_killed_process_are_taken_over()
     {
         var proxy = NewProxy();

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using AspireElection.Tests.Simulation;
-using Xunit.Abstractions;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
@@ -20,7 +19,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     [Fact]
     public void Raft_histories_keep_every_property() => Explore(FromEnvironment("RAFT_HISTORIES", Usual));
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public void Many_raft_histories_keep_every_property() => Explore(FromEnvironment("RAFT_HISTORIES", Long));
 
     /// <remarks>

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Reflection;
 using AspireElection.Tests.Mistakes;
 using AspireElection.Tests.Simulation;
-using Xunit.Abstractions;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
@@ -16,7 +15,7 @@ public sealed class RaftMistakesTests(ITestOutputHelper output)
     // Far more than any needs: on a busy machine the slowest take twenty times what they take alone.
     private const double SecondsForOne = 300;
 
-    [Fact, Trait("Run", "all")]
+    [Fact, FullTier]
     public void Each_mistake_in_the_protocol_is_caught() => MistakeHunt.Catch(output, RaftMistakes.All, Search);
 
     /// <summary>Runs in the world of the mistake: <c>checker|seed|message</c>, or null.</summary>
