@@ -3,7 +3,7 @@
 # packages into the per-user cache: no root, nothing started, nothing installed. For ./run, and for the tests, which start it
 # where they miss something. AppHost/Servers/ServerExecutable.cs looks in the same places, and for the browser
 # tests/Dashboard.Tests/Browsing/Chromium.cs.
-#   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium]
+#   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [kube-apiserver] [kubectl] [docker-compose]
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -24,7 +24,7 @@ is_there() {
         redis) command -v redis-server > /dev/null ;;
         postgres) installed_postgres ;;
         etcd) command -v etcd > /dev/null && command -v etcdctl > /dev/null ;;
-        pgbouncer) command -v pgbouncer > /dev/null ;;
+        pgbouncer | kube-apiserver | kubectl | docker-compose) command -v "$1" > /dev/null ;;
         chromium) command -v chromium > /dev/null || command -v chromium-browser > /dev/null || command -v google-chrome > /dev/null ;;
     esac
 }
@@ -188,11 +188,33 @@ FONTS
     "$tree/bin/chromium" --no-sandbox --version | indent
 }
 
+# from_conda_forge PROGRAM PACKAGE: for Go programs that Debian lacks or ships in an old version. Each is a single executable.
+from_conda_forge() {
+    local program=$1 package=$2 conda work
+    if ! conda=$(command -v micromamba || command -v mamba || command -v conda); then
+        complain "put $program on PATH, or install micromamba so that it can be fetched from conda-forge"
+        return 1
+    fi
+    step "$program is not installed: fetching $package from conda-forge into the cache"
+    work=$(mktemp -d "$cache/unpack.XXXXXX") || return 1
+    if ! "$conda" create --yes --quiet --no-deps --prefix "$work/environment" --override-channels --channel conda-forge "$package" < /dev/null; then
+        rm -rf "$work"
+        complain "$package could not be fetched from conda-forge: check the network, or put $program on PATH"
+        return 1
+    fi
+    install -D "$work/environment/bin/$program" "$cache/servers/$program/bin/$program" || return 1
+    echo "$package" > "$cache/servers/$program/unpacked"
+    rm -rf "$work"
+}
+
 set_up() {
     local server=$1
     is_there "$server" && return
     local get=$server
     case $server in
+        kube-apiserver) from_conda_forge "$server" kubernetes-server; return ;;
+        kubectl) from_conda_forge "$server" kubernetes-client; return ;;
+        docker-compose) from_conda_forge "$server" docker-compose; return ;;
         redis) get=redis-server ;;
         etcd) get='etcd-server etcd-client' ;;
         postgres) get=postgresql ;;

@@ -4,15 +4,27 @@ permissions:
   contents: read
 jobs:
   test:
-    runs-on: ubuntu-latest
-    timeout-minutes: 55
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4
-        with:
-          # A test builds the first release to elect beside it.
-          fetch-depth: 0
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
       - run: dotnet test
+
+  integration:
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The rolling-update tests build earlier releases from the history.
+          fetch-depth: 0
+      - uses: ./.github/actions/set-up-integration
+      - run: ./test integration
       - run: dotnet format AspireElection.sln --verify-no-changes

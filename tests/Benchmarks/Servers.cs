@@ -74,7 +74,7 @@ internal sealed class Servers : IAsyncDisposable
     {
         var server = new KubernetesServer();
         _started.Add(server);
-        await server.InitializeAsync();
+        await server.StartWithEtcdAsync();
         return server;
     }
 

@@ -27,7 +27,7 @@ internal static class Shop
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(new Journal(arguments[0], arguments[1]));
-        var election = builder.AddElection("shop", o => (o.NodeId, o.LeaseDuration, o.DrainLimit) = (arguments[0], TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1)))
+        var election = builder.AddElection("shop", o => (o.NodeId, o.LeaseDuration, o.DrainLimit) = (arguments[0], TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(1)))
             .AddLeaderJob<Report>()
             .AddLeaderService<Consumer>();
         _ = builder.Configuration.GetConnectionString(Redis) is null ? election.UsePostgres(Postgres) : election.UseRedis(Redis);

@@ -1,1 +1,2 @@
 [assembly: AspireElection.IntegrationTier]
+[assembly: AspireElection.Stores.Tests.LinuxOnly]

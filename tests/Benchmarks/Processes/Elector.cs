@@ -44,8 +44,8 @@ internal sealed record Elector(string Store, string Name, string Kind, string Co
     public static async Task<Elector[]> OnKubernetesAsync(Run run)
     {
         Elector[] all = [];
-        if (KubernetesServer.Program is null)
-            run.CannotMeasure(Names.Kubernetes, "KUBERNETES_SERVER_START names no program that starts an API server");
+        if (!KubernetesServer.IsAvailable)
+            run.CannotMeasure(Names.Kubernetes, "kube-apiserver is not in PATH, and fetching it requires micromamba, mamba or conda");
         else
             await run.TryAsync(Names.Kubernetes, async () => all = Through((await run.Servers.KubernetesAsync()).Port));
         return all;

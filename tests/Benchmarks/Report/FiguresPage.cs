@@ -42,7 +42,7 @@ internal static class FiguresPage
             - **Processor time** is that of the process, without the server's: the median of five leases, after half a minute or more. A **wake-up** is one of any of its threads.
             - **Memory** is the live objects of the process after a garbage collection, less those of a process with one election. Stacks of threads are not counted.
 
-            The rows of Kubernetes need an API server: `KUBERNETES_SERVER_START` names a program that starts one, called with a folder, a port and the address of an etcd, and prints its process id when it is ready. The rounds and the spread of each figure are in `tests/Benchmarks/committed.json`. `./run bench --only PART` measures one part, and `./run bench --quick` takes under two minutes and fails if the library has become slower.
+            The Kubernetes rows need `kube-apiserver`, from `PATH` or fetched from conda-forge. The rounds and the spread of each figure are in `tests/Benchmarks/committed.json`. `./run bench --only PART` measures one part, and `./run bench --quick` takes under two minutes and fails if the library has become slower.
 
             """).ReplaceLineEndings("\n");
     }

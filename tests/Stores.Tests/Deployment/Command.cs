@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using AspireElection.AppHost.Servers;
+using AspireElection.Tests.Machine;
 using AspireElection.Tests.Mistakes;
 
 namespace AspireElection.Stores.Tests.Deployment;
@@ -6,13 +8,16 @@ namespace AspireElection.Stores.Tests.Deployment;
 /// <summary>A program that is run to its end in the project's folder, as a user would.</summary>
 internal static class Command
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(8);
 
     /// <summary>As the tests were built; the other programs were built with them.</summary>
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Name;
 
     /// <summary>What another project of the solution was built to.</summary>
     public static string Built(string project) => Path.Combine(SourceFolder.Root, "artifacts", "bin", project, Configuration, $"{project}.dll");
+
+    /// <summary>The path of a tool that <c>eng/servers.sh</c> can fetch. Skips the test if the tool is unavailable.</summary>
+    public static string Tool(string name) => Programs.Need(name, () => ServerExecutable.Find(name)).Path;
 
     public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(string program, string[] arguments, params (string Name, string? Value)[] variables)
     {

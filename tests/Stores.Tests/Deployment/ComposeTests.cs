@@ -5,14 +5,16 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary><c>deploy/compose.yaml</c>, and its workers without an engine.</summary>
+[Collection(SdkCommands.Name)]
 public sealed class ComposeTests
 {
     [Fact]
     public async Task Compose_takes_the_file_and_asks_for_the_password()
     {
+        var compose = Command.Tool("docker-compose");
         string[] check = ["-f", ComposeFile.Path, "config", "--quiet"];
-        await Command.SucceedAsync("docker-compose", check, ("POSTGRES_PASSWORD", "a$b c"));
-        var (exitCode, _, errors) = await Command.RunAsync("docker-compose", check, ("POSTGRES_PASSWORD", null));
+        await Command.SucceedAsync(compose, check, ("POSTGRES_PASSWORD", "a$b c"));
+        var (exitCode, _, errors) = await Command.RunAsync(compose, check, ("POSTGRES_PASSWORD", null));
         Assert.Equal(1, exitCode);
         Assert.Contains("set POSTGRES_PASSWORD, or write it into the file .env beside compose.yaml", errors, StringComparison.Ordinal);
     }

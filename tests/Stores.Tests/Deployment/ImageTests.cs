@@ -5,6 +5,7 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>The images that the SDK builds of worker and page.</summary>
+[Collection(SdkCommands.Name)]
 public sealed class ImageTests
 {
     [Fact]

@@ -13,7 +13,7 @@ public sealed class KubernetesTests(KubernetesServer server)
     {
         using var home = new LockFolder();
         var taken = await Command.SucceedAsync(
-            "kubectl",
+            Command.Tool("kubectl"),
             [
                 $"--server=https://127.0.0.1:{server.Port}", "--insecure-skip-tls-verify", "--token=admin",
                 "apply", "--dry-run=server", "-f", Path.Combine(SourceFolder.Root, "deploy", "kubernetes"),

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using AspireElection.AppHost.Servers;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Mistakes;
 using AspireElection.Workers;
@@ -45,7 +44,7 @@ public sealed class ManifestTests : IDisposable
         };
         if (server is not null)
             await server.StartAsync();
-        var places = s_workers.Append("dashboard").ToDictionary(c => c, _ => ("127.0.0.1", LoopbackPort.Free()));
+        var places = s_workers.Append("dashboard").ToDictionary(c => c, _ => ("127.0.0.1", FreePorts.Next()));
         places[store] = ("127.0.0.1", server?.Port ?? 0);
         var manifest = new PublishedManifest(
             text, places, new Dictionary<string, string> { [$"{store}-password"] = server?.Password ?? "", ["cluster-key"] = Secret });

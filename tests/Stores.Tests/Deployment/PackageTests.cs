@@ -7,6 +7,7 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>The packages, installed outside the checkout by somebody who has nothing else.</summary>
+[Collection(SdkCommands.Name)]
 public sealed partial class PackageTests
 {
     private static readonly string[] s_packages = ["", ".Core", ".Redis", ".Postgres", ".Etcd", ".Kubernetes", ".Quorum", ".AspNetCore", ".Aspire"];

@@ -52,7 +52,9 @@ public sealed class SampleTests
     public async Task The_console_program_works_and_ends_when_it_is_told()
     {
         using var folder = new LockFolder();
-        await using var program = Start("ConsoleApp", $"TMPDIR={folder.Path}");
+        // A shell's background job ignores SIGINT, its children inherit that, and .NET then installs no handler.
+        await using var program = new WorkerProcess(
+            new ProcessStartInfo("env", ["--default-signal=INT", "dotnet", Command.Built("ConsoleApp")]), [$"TMPDIR={folder.Path}"]);
         await UntilAsync(program, "it works", () => Task.FromResult(program.Output.Any(l => l.EndsWith("I am the only one who works", StringComparison.Ordinal))));
         Signal.Send(program.Id, 2);
         Assert.Equal(0, await program.EndAsync());
@@ -74,7 +76,7 @@ public sealed class SampleTests
                 return false;
             }
         },
-        what, () => string.Join('\n', program.Output.Concat(program.Errors)));
+        what, () => string.Join('\n', program.Output.Concat(program.Errors)), TimeSpan.FromMinutes(1));
 
     private static async Task EndAsync(WorkerProcess program)
     {

@@ -22,15 +22,16 @@ internal static class ConnectionFaults
         var at = await strike.RandomPhaseAsync();
         // PostgreSQL notices a moment before its client does; Redis keeps the seat.
         if (strike.Cluster.Ground.Store == "postgres")
-            strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded);
+            strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
         strike.Leader.Proxy.Cut();
         await strike.SomebodyAsync(at + TimeSpan.FromMilliseconds(50));
     }
 
     private static async Task LeaderCutAsync(Strike strike)
     {
-        var at = await strike.RandomPhaseAsync();
+        await strike.RandomPhaseAsync();
         strike.Leader.Proxy.BlackHole();
+        var at = RunClock.Now;
         await strike.NextTermAsync(at);
         await Strike.WaitUntilAsync(at + strike.Lease * 3);
         strike.NobodyLongerThanTrust(at);
@@ -51,9 +52,10 @@ internal static class ConnectionFaults
 
     private static async Task EveryoneCutAsync(Strike strike)
     {
-        var at = await strike.RandomPhaseAsync();
+        await strike.RandomPhaseAsync();
         foreach (var node in strike.Cluster.Nodes)
             node.Proxy.BlackHole();
+        var at = RunClock.Now;
         await Strike.WaitAsync(strike.Lease * 3);
         strike.NobodyLongerThanTrust(at);
         var healed = RunClock.Now;

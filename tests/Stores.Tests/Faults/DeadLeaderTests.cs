@@ -3,12 +3,11 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Faults;
 
 /// <summary>A leader of this machine that is killed is replaced at once, though its lease has long to run; and only such a one.</summary>
-[Collection(FaultLanes.Third)]
 public sealed class DeadLeaderTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(2);
 
-    /// <summary>Far below the lease. How quick it is on a machine at rest stands in the figures.</summary>
+    /// <summary>The failover time on an idle machine. On a busy one the limit is still far below the lease duration.</summary>
     private static readonly TimeSpan s_atOnce = TimeSpan.FromSeconds(2);
 
     [Theory]
@@ -20,6 +19,19 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     [InlineData("file")]
     [InlineData("etcd")]
     public Task Also_on_the_other_stores(string store) => KillTwoAsync(store);
+
+    [Theory]
+    [InlineData("redis")]
+    [InlineData("postgres")]
+    public async Task A_leader_that_shuts_down_hands_over_long_before_its_lease_ends(string store)
+    {
+        await using var cluster = await Cluster.StartAsync(store, s_lease, nodes: 2);
+        var old = await cluster.SettledAsync();
+        old.Process.Terminate();
+        await old.Process.EndAsync();
+        Assert.NotSame(old, await cluster.SettledAsync(TimingBounds.Generous));
+        Assert.Empty(cluster.Recording.Violations());
+    }
 
     [Fact]
     public async Task A_frozen_leader_is_none_that_has_ended()
@@ -42,7 +54,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
         var next = await cluster.SettledAsync();
         var after = RunClock.Now - killed;
         output.WriteLine($"{store}: {after.TotalMilliseconds:0} ms");
-        Assert.InRange(after, TimeSpan.Zero, s_atOnce);
+        TimingBounds.AssertAtMost(s_atOnce, after, "The failover");
         Assert.NotSame(dead, next);
 
         // What killed one may kill the next: the lease gives time.

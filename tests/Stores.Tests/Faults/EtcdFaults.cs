@@ -26,7 +26,7 @@ internal static class EtcdFaults
         var term = await ground.TermAsync();
         var at = RunClock.Now;
         // The next in line is told at the same moment as the leader.
-        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded);
+        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
         await EtcdFacts.RevokeAsync(ground.Admin, term!.Lease);
         await strike.NextTermAsync(at);
     }

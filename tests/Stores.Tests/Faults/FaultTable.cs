@@ -1,9 +1,6 @@
 namespace AspireElection.Faults;
 
-/// <summary>
-/// All faults. In every run each happens once, on the store that it hits hardest; in <c>./test all</c> on all stores
-/// that it can hit.
-/// </summary>
+/// <summary>All faults that <see cref="FaultTests"/>, <see cref="TimedFaultTests"/> and the soak inject.</summary>
 internal static class FaultTable
 {
     public static IReadOnlyList<Fault> All { get; } =

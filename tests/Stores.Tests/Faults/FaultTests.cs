@@ -1,141 +1,81 @@
-using System.Globalization;
 using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>Real processes, real servers, and everything that goes wrong with them.</summary>
-public abstract class FaultTests(string store, StoreCluster clusters, ITestOutputHelper output) : IClassFixture<StoreCluster>
+/// <summary>
+/// Each kind of fault on real processes and servers, on the store that it affects most. Asserts safety and eventual progress;
+/// <see cref="TimedFaultTests"/> asserts the recovery times. Faults mostly wait for leases, so the subclasses run concurrently.
+/// </summary>
+public abstract class FaultTests(string store, StoreCluster cluster) : IClassFixture<StoreCluster>
 {
-    protected static TheoryData<string> On(string store, bool hardest) =>
-        [.. FaultTable.All.Where(f => f.Stores.Contains(store) && (f.Hardest == store) == hardest).Select(f => f.Name)];
+    private protected static TheoryData<string> On(string store, params IEnumerable<Fault>[] kinds) =>
+        [.. kinds.SelectMany(faults => faults).Where(f => f.Hardest == store).Select(f => f.Name)];
 
-    protected async Task RunAsync(string name)
-    {
-        var fault = FaultTable.Find(name);
-        var cluster = await clusters.OnAsync(store);
-        try
-        {
-            cluster.Weigh();
-            var strike = await Strike.BeginAsync(cluster, fault, new Random(1));
-            strike = await strike.RunToRestAsync();
-            await cluster.CheckJobsAsync(fault.Wipes);
-            cluster.CheckGrowth();
-            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{store}: {name}: {strike}"));
-            Assert.True(cluster.Recording.Complaints() is [], string.Join('\n', [.. cluster.Recording.Complaints(), cluster.Text()]));
-        }
-        catch
-        {
-            await clusters.ForgetAsync();
-            throw;
-        }
-    }
+    protected Task RunAsync(string fault) => cluster.StrikeAsync(store, fault, timed: false);
 }
 
-[Collection(FaultLanes.First)]
-public sealed class FaultsOnRedis(StoreCluster clusters, ITestOutputHelper output) : FaultTests("redis", clusters, output)
+public sealed class ProcessAndServerFaultsOnRedis(StoreCluster cluster) : FaultTests("redis", cluster)
 {
-    public static TheoryData<string> Hardest => On("redis", hardest: true);
+    public static TheoryData<string> Faults => On("redis", ProcessFaults.All, ServerFaults.All, RedisFaults.All);
 
-    public static TheoryData<string> Rest => On("redis", hardest: false);
-
-    [Theory, MemberData(nameof(Hardest))]
-    public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
-
-    [Theory, MemberData(nameof(Rest)), FullTier]
-    public Task Elsewhere(string fault) => RunAsync(fault);
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-/// <remarks>Two may lead only where the server alone sees the leader's connection close.</remarks>
-[Collection(FaultLanes.Third)]
-public sealed class FaultsOnConnectedRedis(StoreCluster clusters, ITestOutputHelper output) : FaultTests(Ground.Connected, clusters, output)
+public sealed class ConnectionFaultsOnRedis(StoreCluster cluster) : FaultTests("redis", cluster)
 {
-    private static readonly string[] s_hardest = ["leader killed", "leader's connection reset", "leader's connection half-open, the server forgot it"];
+    public static TheoryData<string> Faults => On("redis", ConnectionFaults.All);
 
-    public static TheoryData<string> Hardest => [.. s_hardest];
-
-    public static TheoryData<string> Rest =>
-        [.. FaultTable.All.Where(f => f.Stores.Contains("redis") && !s_hardest.Contains(f.Name)).Select(f => f.Name)];
-
-    [Theory, MemberData(nameof(Hardest))]
-    public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
-
-    [Theory, MemberData(nameof(Rest)), FullTier]
-    public Task Elsewhere(string fault) => RunAsync(fault);
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-/// <remarks>Alone: a leader whose term the server ends has 50 ms to notice, and needs a core for that.</remarks>
-[Collection(FaultTestsAlone.Name)]
-public sealed class FaultsOnPostgres(StoreCluster clusters, ITestOutputHelper output) : FaultTests("postgres", clusters, output)
+/// <remarks>Two leaders are allowed only if the server sees the leader's connection close and the leader does not.</remarks>
+public sealed class FaultsOnConnectedRedis(StoreCluster cluster) : FaultTests(Ground.Connected, cluster)
 {
-    public static TheoryData<string> Hardest => On("postgres", hardest: true);
+    public static TheoryData<string> Faults => ["leader killed", "leader's connection reset", "leader's connection half-open, the server forgot it"];
 
-    public static TheoryData<string> Rest => On("postgres", hardest: false);
-
-    [Theory, MemberData(nameof(Hardest))]
-    public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
-
-    [Theory, MemberData(nameof(Rest)), FullTier]
-    public Task Elsewhere(string fault) => RunAsync(fault);
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-/// <remarks>Alone: a leader whose term the server ends has 50 ms to notice, and needs a core for that.</remarks>
-[Collection(FaultTestsAlone.Name)]
-public sealed class FaultsOnEtcd(StoreCluster clusters, ITestOutputHelper output) : FaultTests("etcd", clusters, output)
+public sealed class FaultsOnPostgres(StoreCluster cluster) : FaultTests("postgres", cluster)
 {
-    /// <summary>It hits etcd harder than the others: a dead leader's lease ends last there.</summary>
-    private const string LeaderKilled = "leader killed";
+    public static TheoryData<string> Faults => On("postgres", FaultTable.All);
 
-    public static TheoryData<string> Hardest => [LeaderKilled, .. EtcdFaults.All.Select(f => f.Name)];
-
-    public static TheoryData<string> Rest =>
-        [.. FaultTable.All.Where(f => f.Stores.Contains("etcd") && f.Hardest != "etcd" && f.Name != LeaderKilled).Select(f => f.Name)];
-
-    [Theory, MemberData(nameof(Hardest))]
-    public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
-
-    [Theory, MemberData(nameof(Rest)), FullTier]
-    public Task Elsewhere(string fault) => RunAsync(fault);
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-[Collection(FaultLanes.First)]
-public sealed class FaultsOnKubernetes(StoreCluster clusters, ITestOutputHelper output) : FaultTests("kubernetes", clusters, output)
+public sealed class FaultsOnEtcd(StoreCluster cluster) : FaultTests("etcd", cluster)
 {
-    public static TheoryData<string> Hardest => On("kubernetes", hardest: true);
+    /// <remarks>The lease of a killed leader ends later on etcd than on any other store.</remarks>
+    public static TheoryData<string> Faults => ["leader killed", .. EtcdFaults.All.Select(f => f.Name)];
 
-    public static TheoryData<string> Rest => On("kubernetes", hardest: false);
-
-    [Theory, MemberData(nameof(Hardest))]
-    public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
-
-    [Theory, MemberData(nameof(Rest)), FullTier]
-    public Task Elsewhere(string fault) => RunAsync(fault);
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-/// <remarks>Alone: three processes that start at once need the whole machine to keep their bound.</remarks>
-[Collection(FaultTestsAlone.Name)]
-public sealed class FaultsOnQuorum(StoreCluster clusters, ITestOutputHelper output) : FaultTests("quorum", clusters, output)
+public sealed class FaultsOnKubernetes(StoreCluster cluster) : FaultTests("kubernetes", cluster)
 {
-    public static TheoryData<string> Hardest => On("quorum", hardest: true);
+    public static TheoryData<string> Faults => On("kubernetes", FaultTable.All);
 
-    public static TheoryData<string> Rest => On("quorum", hardest: false);
-
-    [Theory, MemberData(nameof(Hardest))]
-    public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
-
-    [Theory, MemberData(nameof(Rest)), FullTier]
-    public Task Elsewhere(string fault) => RunAsync(fault);
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-[Collection(FaultLanes.Third)]
-public sealed class FaultsOnFiles(StoreCluster clusters, ITestOutputHelper output) : FaultTests("file", clusters, output)
+public sealed class FaultsOnQuorum(StoreCluster cluster) : FaultTests("quorum", cluster)
 {
-    public static TheoryData<string> Hardest => On("file", hardest: true);
+    public static TheoryData<string> Faults => On("quorum", FaultTable.All);
 
-    public static TheoryData<string> Rest => On("file", hardest: false);
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
+}
 
-    [Theory, MemberData(nameof(Hardest))]
-    public Task Where_it_hits_hardest(string fault) => RunAsync(fault);
+public sealed class FaultsOnFiles(StoreCluster cluster) : FaultTests("file", cluster)
+{
+    public static TheoryData<string> Faults => On("file", FaultTable.All);
 
-    [Theory, MemberData(nameof(Rest)), FullTier]
-    public Task Elsewhere(string fault) => RunAsync(fault);
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }

@@ -17,11 +17,11 @@ internal static class FileFaults
     /// <summary>No file may become longer than nothing, which needs no file system of a test's own and no privilege.</summary>
     private static async Task DiskFullAsync(Strike strike)
     {
-        var at = RunClock.Now;
         foreach (var node in strike.Cluster.Nodes)
             FileSizeLimit.Set(node.Process.Id, 0);
+        var at = RunClock.Now;
         await Strike.WaitAsync(strike.Lease * 3);
-        strike.NobodyLongerThanTrust(at + TimeSpan.FromMilliseconds(50));
+        strike.NobodyLongerThanTrust(at);
         var room = RunClock.Now;
         foreach (var node in strike.Cluster.Nodes)
             FileSizeLimit.Set(node.Process.Id, null);
@@ -31,11 +31,11 @@ internal static class FileFaults
     private static async Task ReadOnlyAsync(Strike strike)
     {
         var folders = Directory.GetDirectories(Folder(strike), "*", SearchOption.AllDirectories).Append(Folder(strike)).ToList();
-        var at = RunClock.Now;
         foreach (var folder in folders)
             Allow(folder, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var at = RunClock.Now;
         await Strike.WaitAsync(strike.Lease * 3);
-        strike.NobodyLongerThanTrust(at + TimeSpan.FromMilliseconds(50));
+        strike.NobodyLongerThanTrust(at);
         var back = RunClock.Now;
         foreach (var folder in folders)
             Allow(folder, Owner);

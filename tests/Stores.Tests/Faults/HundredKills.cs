@@ -4,7 +4,7 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Faults;
 
 /// <summary>The leader is killed at a random phase of its lease, again and again.</summary>
-[Collection(FaultLanes.Third), FullTier]
+[Collection(FaultTestsAlone.Name), FullTier]
 public sealed class HundredKills(ITestOutputHelper output)
 {
     private static readonly TimeSpan Lease = TimeSpan.FromMilliseconds(300);

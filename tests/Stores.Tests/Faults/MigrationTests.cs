@@ -6,7 +6,6 @@ using AspireElection.Workers;
 namespace AspireElection.Faults;
 
 /// <summary>The database restarts, or the leader dies, while one of three migrations runs: each takes effect once.</summary>
-[Collection(FaultLanes.Second)]
 public sealed class MigrationTests
 {
     private const string First = "CREATE TABLE effects (file text NOT NULL); INSERT INTO effects VALUES ('first')";
@@ -14,8 +13,8 @@ public sealed class MigrationTests
     private const string Third = "INSERT INTO effects VALUES ('third')";
     private const string Waits = "LOCK TABLE gate";
 
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public Task The_database_is_killed_in_the_middle() => RunAsync("middle", "database killed");

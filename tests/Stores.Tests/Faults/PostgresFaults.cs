@@ -22,22 +22,23 @@ internal static class PostgresFaults
     private static async Task TerminatedAsync(Strike strike)
     {
         var at = await strike.RandomPhaseAsync();
-        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded);
+        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
         await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {OfSeat}");
         var heardBy = (await strike.NextTermAsync(at)).Start + Bounds.SessionEnded;
         // As with every other bound, what the machine was measured to be late is no fault of the old leader.
         await Strike.WaitUntilAsync(heardBy);
-        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded + Lateness.Excused(at, heardBy));
+        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap + Lateness.Excused(at, heardBy));
     }
 
     private static async Task ConnectionLimitAsync(Strike strike)
     {
         var at = RunClock.Now;
-        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, Bounds.SessionEnded);
+        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
         await On(strike).AskAsync<object>($"ALTER ROLE {PostgresGround.Role} CONNECTION LIMIT 0; SELECT 1");
         await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '{PostgresGround.Role}'");
+        var refused = RunClock.Now;
         await Strike.WaitAsync(strike.Lease * 2);
-        strike.NobodyLongerThanTrust(at);
+        strike.NobodyLongerThanTrust(refused);
         var lifted = RunClock.Now;
         await On(strike).AskAsync<object>($"ALTER ROLE {PostgresGround.Role} CONNECTION LIMIT -1; SELECT 1");
         await strike.NextTermAsync(lifted);

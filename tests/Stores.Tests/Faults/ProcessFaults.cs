@@ -70,7 +70,7 @@ internal static class ProcessFaults
         var next = await strike.NextTermAsync(at);
         var old = strike.Cluster.Recording.Reigns.Single(r => r.Term == strike.Term);
         // What it said is read from a pipe, perhaps later than what its successor said.
-        await RunClock.UntilAsync(() => old.Ended is not null, strike.Lease * 3, () => "the starved leader's work is told");
+        await RunClock.UntilAsync(() => old.Ended is not null, TimingBounds.Limit(strike.Lease * 3), () => "the starved leader's work is told");
         var late = old.Ended!.Value - next.Start - Lateness.Excused(at, next.Start);
         if (late > TimeSpan.Zero)
             strike.Judge(at, next.Start, $"the starved leader's work was told {late.TotalMilliseconds:0} ms after the next leader began");
@@ -93,7 +93,7 @@ internal static class ProcessFaults
     private static async Task SucceededAsync(Strike strike)
     {
         var old = strike.Cluster.Recording.Reigns.Single(r => r.Term == strike.Term);
-        await RunClock.UntilAsync(() => old.Ended is not null, Drain * 3, () => $"{strike.Leader.Label} resigns");
+        await RunClock.UntilAsync(() => old.Ended is not null, TimingBounds.Limit(Drain * 3), () => $"{strike.Leader.Label} resigns");
         await strike.NextTermAsync(old.Ended!.Value);
     }
 }

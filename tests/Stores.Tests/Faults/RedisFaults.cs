@@ -29,10 +29,11 @@ internal static class RedisFaults
     private static async Task ReplicaAsync(Strike strike)
     {
         var admin = ((RedisGround)strike.Cluster.Ground).Admin;
-        var at = await strike.RandomPhaseAsync();
+        await strike.RandomPhaseAsync();
         await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", "1");
+        var at = RunClock.Now;
         await Strike.WaitAsync(strike.Lease * 2);
-        strike.NobodyLongerThanTrust(at + TimeSpan.FromMilliseconds(50));
+        strike.NobodyLongerThanTrust(at);
         var back = RunClock.Now;
         await admin.ExecuteAsync("REPLICAOF", "NO", "ONE");
         await strike.NextTermAsync(back);

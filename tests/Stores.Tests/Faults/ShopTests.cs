@@ -5,7 +5,6 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Faults;
 
 /// <summary>What a user's host loses and repeats when its processes and its store go away.</summary>
-[Collection(FaultLanes.Second)]
 public sealed class ShopTests : IAsyncLifetime
 {
     private const string Begins = "begins the report";
@@ -98,7 +97,7 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     private Task UntilAsync(Func<bool> holds, string what) =>
-        Wait.UntilAsync(holds, what, () => string.Join('\n', Lines().Where(l => !l.EndsWith(" consumes", StringComparison.Ordinal))));
+        Wait.UntilAsync(holds, what, () => string.Join('\n', Lines().Where(l => !l.EndsWith(" consumes", StringComparison.Ordinal))), TimeSpan.FromMinutes(1));
 
     private int Count(string what) => Lines().Count(l => l.EndsWith(what, StringComparison.Ordinal));
 

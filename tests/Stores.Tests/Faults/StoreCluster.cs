@@ -2,33 +2,56 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>A cluster on which fault after fault happens; one that was broken is made anew.</summary>
-public sealed class StoreCluster : IAsyncLifetime
+/// <summary>A cluster that consecutive tests share. It is re-created after a failed test and when the store changes.</summary>
+public sealed class StoreCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Lease = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan TimedLease = TimeSpan.FromSeconds(1);
+
+    /// <summary>Long enough for a leader to keep its term most of the time while other tests occupy the cores.</summary>
+    private static readonly TimeSpan s_untimedLease = TimeSpan.FromSeconds(2);
 
     private Cluster? _cluster;
+    private string? _store;
 
-    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
-
-    public async ValueTask DisposeAsync() => await ForgetAsync();
-
-    internal async Task<Cluster> OnAsync(string store)
-    {
-        if (_cluster is null)
-        {
-            _cluster = await Cluster.StartAsync(store, Lease);
-            await _cluster.CheckJobsAsync();
-        }
-
-        return _cluster;
-    }
-
-    internal async Task ForgetAsync()
+    public async ValueTask DisposeAsync()
     {
         var cluster = _cluster;
-        _cluster = null;
+        (_cluster, _store) = (null, null);
         if (cluster is not null)
             await cluster.DisposeAsync();
+    }
+
+    /// <summary>Injects a fault, restores the cluster and checks everything that was recorded.</summary>
+    internal async Task StrikeAsync(string store, string faultName, bool timed)
+    {
+        var fault = FaultTable.Find(faultName);
+        try
+        {
+            var cluster = await ClusterOnAsync(store, timed ? TimedLease : s_untimedLease);
+            cluster.Weigh();
+            var strike = await Strike.BeginAsync(cluster, fault, new Random(1), timed: timed);
+            strike = await strike.RunToRestAsync();
+            await cluster.CheckJobsAsync(fault.Wipes);
+            cluster.CheckGrowth();
+            TestContext.Current.TestOutputHelper?.WriteLine($"{store}: {faultName}: {strike}");
+            Assert.True(cluster.Recording.Complaints() is [], string.Join('\n', [.. cluster.Recording.Complaints(), cluster.Text()]));
+            if (strike.Inconclusive is { } reason)
+                Assert.Skip($"The fault did not occur: {reason}.");
+        }
+        catch
+        {
+            await DisposeAsync();
+            throw;
+        }
+    }
+
+    private async Task<Cluster> ClusterOnAsync(string store, TimeSpan lease)
+    {
+        if (_cluster is not null && _store == store)
+            return _cluster;
+        await DisposeAsync();
+        (_cluster, _store) = (await Cluster.StartAsync(store, lease), store);
+        await _cluster.CheckJobsAsync();
+        return _cluster;
     }
 }

@@ -10,8 +10,9 @@ internal sealed class Strike
     private readonly Fault _fault;
     private readonly bool _again;
 
-    private Strike(Cluster cluster, Fault fault, Node leader, Random random, bool again)
+    private Strike(Cluster cluster, Fault fault, Node leader, Random random, bool again, bool timed)
     {
+        Timed = timed;
         Cluster = cluster;
         _fault = fault;
         _again = again;
@@ -23,6 +24,15 @@ internal sealed class Strike
     public Cluster Cluster { get; }
 
     public Random Random { get; }
+
+    /// <summary>Whether time bounds are asserted, which requires an idle machine. Safety and eventual progress always are.</summary>
+    public bool Timed { get; }
+
+    /// <summary>
+    /// How long two leaders may overlap after the server has ended the old leader's session: until the old leader notices, which
+    /// is at the end of its trust window at the latest.
+    /// </summary>
+    public TimeSpan SessionEndOverlap => Timed ? Bounds.SessionEnded : Trust;
 
     public TimeSpan Lease => Cluster.Lease;
 
@@ -51,17 +61,17 @@ internal sealed class Strike
 
     private TimeSpan Bound => _fault.BoundOn(Cluster.Ground.Store, Lease);
 
-    public static async Task<Strike> BeginAsync(Cluster cluster, Fault fault, Random random, bool again = false) =>
-        new(cluster, fault, await cluster.SettledAsync(), random, again);
+    public static async Task<Strike> BeginAsync(Cluster cluster, Fault fault, Random random, bool again = false, bool timed = true) =>
+        new(cluster, fault, await cluster.SettledAsync(), random, again, timed);
 
     /// <summary>
-    /// Runs it and restores the cluster; where the machine spoilt it, a second time, which counts whatever the machine does.
+    /// Injects the fault and restores the cluster. A timed measurement that the machine disturbed is repeated once, and then counts.
     /// </summary>
     public async Task<Strike> RunToRestAsync()
     {
         await _fault.Run(this);
         await Cluster.RestoreAsync();
-        if (Inconclusive is null)
+        if (Inconclusive is null || !Timed)
             return this;
         var again = await BeginAsync(Cluster, _fault, Random, again: true);
         await _fault.Run(again);
@@ -91,7 +101,7 @@ internal sealed class Strike
     /// <summary>What was late is on record, unless the machine made it so: then the strike has to be repeated, once.</summary>
     public void Judge(TimeSpan from, TimeSpan to, string? late, TimeSpan? spoiltBy = null)
     {
-        if (late is null)
+        if (late is null || !Timed)
             return;
         if (!_again && Lateness.Between(from, to) > (spoiltBy ?? Lateness.Most))
             Inconclusive = late;

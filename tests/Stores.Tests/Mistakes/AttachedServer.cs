@@ -20,5 +20,5 @@ internal static class AttachedServer
     }
 
     private static object AddressOf(object server) =>
-        server.GetType().BaseType!.GetField("_server", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(server)!;
+        server.GetType().BaseType!.GetProperty("Settings", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(server)!;
 }

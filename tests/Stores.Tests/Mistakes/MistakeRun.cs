@@ -102,7 +102,8 @@ internal sealed class MistakeRun(ITestOutputHelper output)
     }
 }
 
-/// <summary>To compile them takes minutes (<c>./test all</c>); a change that moves their place is told at once.</summary>
+/// <summary>Checks without compiling that the source text which each mutant replaces still exists.</summary>
+[FullTier]
 public sealed class MistakePlacesTests
 {
     [Fact]

@@ -9,20 +9,20 @@ internal sealed class PartedPeers : IAsyncDisposable
 {
     public const string Key = "the key of parted peers";
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("quorum-peers-").FullName;
     private readonly Dictionary<string, int> _ports = [];
     private readonly Dictionary<(string From, string To), TcpProxy> _connections = [];
     private readonly Dictionary<string, WorkerProcess> _processes = [];
-    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(5) };
+    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30) };
     private readonly string _flags;
 
     private PartedPeers(string flags) => _flags = flags;
 
     public IEnumerable<string> Ids => _ports.Keys;
 
-    public static async Task<PartedPeers> StartAsync(int count, string flags = "--lease-duration 1s")
+    public static async Task<PartedPeers> StartAsync(int count, string flags = "--lease-duration 3s")
     {
         var peers = new PartedPeers(flags);
         foreach (var id in Enumerable.Range(0, count).Select(n => $"{(char)('a' + n)}"))

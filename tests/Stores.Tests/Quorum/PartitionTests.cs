@@ -1,16 +1,12 @@
-using AspireElection.Faults;
-
 namespace AspireElection.Stores.Tests.Quorum;
 
 /// <summary>Real workers that elect among themselves: parted, refused, made eligible, restarted.</summary>
-/// <remarks>Alone: five processes start at once.</remarks>
-[Collection(FaultTestsAlone.Name)]
 public sealed class PartitionTests
 {
     [Fact]
     public async Task A_leader_in_the_minority_steps_down_the_majority_elects_and_the_heal_leaves_one_leader_and_every_committed_write()
     {
-        await using var peers = await PartedPeers.StartAsync(5);
+        await using var peers = await PartedPeers.StartAsync(5, "--lease-duration 5s");
         var (old, term) = await peers.AgreeAsync(peers.Ids);
         await peers.UntilAsync(async () => await peers.RunsAsync(old, "alerts") > 0, "a job has run");
         var minority = new[] { old, peers.Ids.First(id => id != old) };
@@ -37,7 +33,7 @@ public sealed class PartitionTests
     [Fact, FullTier]
     public async Task Only_eligible_peers_lead_and_one_made_eligible_later_may()
     {
-        await using var peers = await PartedPeers.StartAsync(3, "--lease-duration 1s --initial-leader a");
+        await using var peers = await PartedPeers.StartAsync(3, "--lease-duration 3s --initial-leader a");
         var (leader, term) = await peers.AgreeAsync(peers.Ids);
         Assert.Equal("a", leader);
         Assert.Equal(400, (await peers.PostAsync("b", "/election/leader-election-demo/eligible?id=x")).Status);

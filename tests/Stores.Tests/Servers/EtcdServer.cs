@@ -19,7 +19,7 @@ public sealed class EtcdServer : RealServer
     }
 
     private EtcdServer(TimeSpan electionTimeout, IReadOnlyList<int> cluster, string flags)
-        : base(Programs.Need("etcd", () => LocalServer.Etcd(LoopbackPort.Free())) with
+        : base(() => Programs.Need("etcd", () => LocalServer.Etcd(FreePorts.Next())) with
         {
             ElectionTimeout = electionTimeout,
             Cluster = cluster,
@@ -34,7 +34,7 @@ public sealed class EtcdServer : RealServer
     /// <summary>Members of one cluster; none is started yet, and the first answers only when a second runs.</summary>
     public static IReadOnlyList<EtcdServer> Cluster(int size)
     {
-        int[] peers = [.. Enumerable.Range(0, size).Select(_ => LoopbackPort.Free())];
+        int[] peers = [.. Enumerable.Range(0, size).Select(_ => FreePorts.Next())];
         return [.. peers.Select(own => new EtcdServer(s_quick, [own, .. peers.Where(p => p != own)], ""))];
     }
 

@@ -1,28 +1,46 @@
-using System.Globalization;
+using System.Diagnostics;
+using System.Security.Cryptography;
 using AspireElection.AppHost.Servers;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Machine;
 using k8s;
 using k8s.Models;
+using Xunit.Sdk;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>A real API server without a cluster, over an etcd of its own. Where none is named nothing is started, and its tests are skipped.</summary>
+/// <summary>A real Kubernetes API server without nodes or controllers, backed by a dedicated etcd.</summary>
 public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
 {
-    /// <summary>Names a program that starts one: <c>start FOLDER PORT ETCD_URL</c> prints its process id once it is ready.</summary>
-    public const string Variable = "KUBERNETES_SERVER_START";
+    private static readonly TimeSpan s_startLimit = TimeSpan.FromMinutes(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("election-kubernetes-").FullName;
-    private EtcdServer? _etcd;
-    private int _process;
+    private readonly int _port = FreePorts.Next();
+    private readonly LastLines _log = new();
+    private SkipException? _unavailable;
+    private Process? _process;
 
-    public int Port { get; } = LoopbackPort.Free();
+    /// <summary>Whether the API server is installed or can be fetched.</summary>
+    public static bool IsAvailable
+    {
+        get
+        {
+            try
+            {
+                return Executable is not null;
+            }
+            catch (SkipException)
+            {
+                return false;
+            }
+        }
+    }
 
-    public EtcdServer Etcd => _etcd!;
+    public int Port => _unavailable is null ? _port : throw _unavailable;
 
-    public static string? Program => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } program ? Path.GetFullPath(program, SourceFolder.Root) : null;
+    public EtcdServer Etcd { get; } = new();
+
+    private static ServerExecutable Executable => Programs.Need("kube-apiserver", () => ServerExecutable.Find("kube-apiserver"));
 
     /// <summary>Whoever asks with this token; <c>worker</c> has no right but those that a test grants.</summary>
     public KubernetesClientConfiguration Configuration(string token = "admin", string space = "default", int? port = null) => new()
@@ -47,39 +65,68 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        if (Program is null)
-            return;
-        _etcd = new EtcdServer();
-        await _etcd.StartAsync();
+        try
+        {
+            await StartWithEtcdAsync();
+        }
+        catch (SkipException skip)
+        {
+            // A skip in a fixture fails its tests, so each test gets the exception when it uses the server.
+            _unavailable = skip;
+        }
+    }
+
+    /// <summary>Starts etcd and the API server for the first time.</summary>
+    public async Task StartWithEtcdAsync()
+    {
+        using var key = RSA.Create(2048);
+        await File.WriteAllTextAsync(Path.Combine(_folder, "key.pem"), key.ExportRSAPrivateKeyPem());
+        await File.WriteAllLinesAsync(Path.Combine(_folder, "tokens.csv"), ["admin,admin,1,system:masters", "worker,worker,2"]);
+        await Etcd.StartAsync();
         await StartAsync();
     }
 
-    /// <summary>Returns when it answers.</summary>
+    /// <summary>Starts the API server and waits until it is ready.</summary>
     public async Task StartAsync()
     {
-        // Its output is a file: the server inherits it, and a pipe would stay open as long as it runs.
-        var told = Path.Combine(_folder, "process");
-        await Command.SucceedAsync("sh", ["-c", "exec \"$@\" > \"$0\" 2>&1", told, Program!, Path.Combine(_folder, "server"), $"{Port}", _etcd!.ConnectionString]);
-        _process = int.Parse(await File.ReadAllTextAsync(told), CultureInfo.InvariantCulture);
+        string[] flags =
+        [
+            $"--etcd-servers={Etcd.ConnectionString}", $"--secure-port={Port}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
+            "--cert-dir=certs", "--token-auth-file=tokens.csv", "--authorization-mode=RBAC", "--endpoint-reconciler-type=none",
+            "--service-account-issuer=https://127.0.0.1", "--service-account-key-file=key.pem", "--service-account-signing-key-file=key.pem",
+        ];
+        _log.Clear();
+        var process = _process = Process.Start(new ProcessStartInfo(Executable.Path, flags) { WorkingDirectory = _folder, RedirectStandardError = true })!;
+        process.ErrorDataReceived += (_, line) => _log.Add(line.Data);
+        process.BeginErrorReadLine();
+
+        using var http = new HttpClient(new HttpClientHandler
+        {
+            UseProxy = false,
+            ServerCertificateCustomValidationCallback = HttpClientHandler.DangerousAcceptAnyServerCertificateValidator,
+        });
+        http.DefaultRequestHeaders.Authorization = new("Bearer", "admin");
+        await Wait.UntilAsync(
+            async () => process.HasExited ? throw new InvalidOperationException($"kube-apiserver exited:\n{_log}") : await IsReadyAsync(http),
+            "the API server is ready", _log.ToString, s_startLimit);
     }
 
     public async Task StopAsync()
     {
-        if (_process == 0)
+        if (_process is null)
             return;
-        Continue();
-        // Told to end, it goes on with its watches for a minute.
+        // After SIGTERM the server keeps serving its watches for a minute.
         Kill();
-        while (Exists(_process))
-            await Task.Delay(10);
-        _process = 0;
+        await _process.WaitForExitAsync().WaitAsync(s_startLimit);
+        _process.Dispose();
+        _process = null;
     }
 
     public async Task RestartAsync(bool keepData)
     {
         await StopAsync();
         if (!keepData)
-            await _etcd!.RestartAsync(keepData: false);
+            await Etcd.RestartAsync(keepData: false);
         await StartAsync();
     }
 
@@ -98,28 +145,29 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
         return file;
     }
 
-    public void Kill() => Signal.Send(_process, Signal.Kill);
+    public void Kill() => _process!.Kill();
 
-    public void Freeze() => Signal.Send(_process, Signal.Stop);
+    public void Freeze() => Signal.Send(_process!.Id, Signal.Stop);
 
-    public void Continue() => Signal.Send(_process, Signal.Continue);
+    public void Continue() => Signal.Send(_process!.Id, Signal.Continue);
 
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        if (_etcd is not null)
-            await _etcd.DisposeAsync();
+        await Etcd.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>One that has ended may be waited for by nobody.</summary>
-    private static bool Exists(int process)
+    private async Task<bool> IsReadyAsync(HttpClient http)
     {
+        // Each probe runs all of the server's health checks, which would slow down its start.
+        await Task.Delay(TimeSpan.FromMilliseconds(100));
         try
         {
-            return !File.ReadAllText($"/proc/{process}/stat").Contains(") Z ", StringComparison.Ordinal);
+            using var response = await http.GetAsync(new Uri($"https://127.0.0.1:{Port}/readyz"));
+            return response.IsSuccessStatusCode;
         }
-        catch (IOException)
+        catch (HttpRequestException)
         {
             return false;
         }

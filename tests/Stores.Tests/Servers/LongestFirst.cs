@@ -11,16 +11,18 @@ using Xunit.v3;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>
-/// Of what runs side by side the longest begins first: begun last, it would run alone for a minute at the end. Faults come after
-/// all else, because their bounds are those of a machine that does little.
-/// </summary>
+/// <summary>Starts the longest collections first. Started last, each would run alone for minutes at the end.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
     [
         nameof(RollingUpdateTests),
-        nameof(ComposeTests),
+        SdkCommands.Name,
+        nameof(ProcessAndServerFaultsOnRedis),
+        nameof(ConnectionFaultsOnRedis),
+        nameof(ShopTests),
+        nameof(FaultsOnPostgres),
+        nameof(FaultsOnQuorum),
         nameof(RecoveryTests),
         SharedKubernetes.Name,
         SharedPostgres.Name,
@@ -38,9 +40,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
         where T : ITestCollection =>
-        [.. testCollections
-            .OrderBy(c => c.TestCollectionDisplayName is FaultLanes.First or FaultLanes.Second or FaultLanes.Third)
-            .ThenBy(c => Array.FindIndex(Longest, name => IsCalled(c, name)) is >= 0 and var place ? place : Longest.Length)];
+        [.. testCollections.OrderBy(c => Array.FindIndex(Longest, name => IsCalled(c, name)) is >= 0 and var place ? place : Longest.Length)];
 
     /// <summary>A class without a collection of its own is one, and called after it.</summary>
     private static bool IsCalled(ITestCollection collection, string name) =>

@@ -31,7 +31,7 @@ public sealed class PgBouncer : IAsyncDisposable
     private readonly PostgresServer _server;
     private readonly LastLines _log = new();
     private readonly string _folder = ServerFolder.Choose("pgbouncer");
-    private readonly int _port = LoopbackPort.Free();
+    private readonly int _port = FreePorts.Next();
     private readonly bool _roundRobin;
     private Process? _process;
 

@@ -9,12 +9,12 @@ namespace AspireElection.Stores.Tests.Servers;
 public sealed class PostgresServer : RealServer
 {
     public PostgresServer()
-        : this(Found())
+        : this(Found)
     {
     }
 
-    private PostgresServer(LocalServer server)
-        : base(server)
+    private PostgresServer(Func<LocalServer> find)
+        : base(find)
     {
     }
 
@@ -23,7 +23,7 @@ public sealed class PostgresServer : RealServer
     /// </summary>
     public static async Task<PostgresServer> StandbyOfAsync(PostgresServer primary)
     {
-        var standby = new PostgresServer(Found() with { Password = primary.Password });
+        var standby = new PostgresServer(() => Found() with { Password = primary.Password });
         string data = Path.Combine(standby.Folder, "data");
         await primary.StopAsync();
         Directory.CreateDirectory(standby.Folder);
@@ -56,5 +56,5 @@ public sealed class PostgresServer : RealServer
 
     private protected override bool MeansNotYet(Exception exception) => exception is NpgsqlException;
 
-    private static LocalServer Found() => Programs.Need("postgres", () => LocalServer.Postgres(LoopbackPort.Free(), "election"));
+    private static LocalServer Found() => Programs.Need("postgres", () => LocalServer.Postgres(FreePorts.Next(), "election"));
 }

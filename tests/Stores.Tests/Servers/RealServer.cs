@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
 using AspireElection.Tests.Machine;
+using Xunit.Sdk;
 
 namespace AspireElection.Stores.Tests.Servers;
 
@@ -8,35 +9,48 @@ namespace AspireElection.Stores.Tests.Servers;
 /// <remarks>As a collection fixture it is started once for the assembly; a test that harms it starts one of its own.</remarks>
 public abstract class RealServer : IHarmedServer, IAsyncLifetime
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
-    private readonly LocalServer _server;
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(90);
+    private readonly Lazy<LocalServer> _settings;
     private readonly LastLines _log = new();
     private FileStream? _inUse;
     private Process? _process;
     private bool _frozen;
 
-    private protected RealServer(LocalServer server) => _server = server with { Keep = true, Grace = TimeSpan.Zero };
+    /// <param name="find">Called on first use, so that a missing server skips the test that uses it.</param>
+    private protected RealServer(Func<LocalServer> find) => _settings = new(() => find() with { Keep = true, Grace = TimeSpan.Zero });
 
-    public int Port => _server.Port;
+    public int Port => Settings.Port;
 
-    public string Password => _server.Password;
+    public string Password => Settings.Password;
 
     /// <summary>Holds everything of this server; gone after <see cref="DisposeAsync"/>.</summary>
-    public string Folder => _server.Folder;
+    public string Folder => Settings.Folder;
 
     /// <summary>For StackExchange.Redis or Npgsql.</summary>
-    public string ConnectionString => _server.ConnectionString;
+    public string ConnectionString => Settings.ConnectionString;
 
-    public async ValueTask InitializeAsync() => await StartAsync();
+    private LocalServer Settings => _settings.Value;
+
+    public async ValueTask InitializeAsync()
+    {
+        try
+        {
+            await StartAsync();
+        }
+        catch (SkipException)
+        {
+            // A skip in a fixture fails its tests. Each test gets the same exception when it uses the server.
+        }
+    }
 
     /// <summary>Returns when the server answers; with the data that an earlier run left.</summary>
     public async Task StartAsync()
     {
         if (_process is { HasExited: false }) throw new InvalidOperationException("The server runs already.");
-        Directory.CreateDirectory(_server.Folder);
+        Directory.CreateDirectory(Settings.Folder);
         // A shared lock: between a stop and a start nobody may take the folder for one that a killed run left.
         _inUse ??= new FileStream(
-            Path.Combine(_server.Folder, "in-use"), FileMode.OpenOrCreate, FileAccess.Read, FileShare.Read);
+            Path.Combine(Settings.Folder, "in-use"), FileMode.OpenOrCreate, FileAccess.Read, FileShare.Read);
         using var limit = new CancellationTokenSource(s_limit);
         for (int attempt = 1; ; attempt++)
         {
@@ -84,7 +98,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
     public async Task RestartAsync(bool keepData)
     {
         await StopAsync();
-        string data = Path.Combine(_server.Folder, "data");
+        string data = Path.Combine(Settings.Folder, "data");
         if (!keepData && Directory.Exists(data)) Directory.Delete(data, recursive: true);
         await StartAsync();
     }
@@ -94,7 +108,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         GC.SuppressFinalize(this);
         await StopAsync();
         if (_inUse is not null) await _inUse.DisposeAsync();
-        if (Directory.Exists(_server.Folder)) Directory.Delete(_server.Folder, recursive: true);
+        if (_settings.IsValueCreated && Directory.Exists(Settings.Folder)) Directory.Delete(Settings.Folder, recursive: true);
     }
 
     /// <summary>One attempt to talk to the server; any exception of its client means "not yet".</summary>
@@ -106,13 +120,13 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
     {
         _process?.Dispose();
         _log.Clear();
-        var info = new ProcessStartInfo(LocalServer.Command, _server.Arguments)
+        var info = new ProcessStartInfo(LocalServer.Command, Settings.Arguments)
         {
             WorkingDirectory = LocalServer.WorkingFolder,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach ((string name, string value) in _server.Variables) info.Environment[name] = value;
+        foreach ((string name, string value) in Settings.Variables) info.Environment[name] = value;
         _process = Process.Start(info)!;
         _process.OutputDataReceived += (_, line) => _log.Add(line.Data);
         _process.ErrorDataReceived += (_, line) => _log.Add(line.Data);
@@ -140,7 +154,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
     /// <summary>The server and its children, parents first; empty while it does not run.</summary>
     private List<int> ServerProcesses()
     {
-        string file = Path.Combine(_server.Folder, "server.pid");
+        string file = Path.Combine(Settings.Folder, "server.pid");
         if (_process is null or { HasExited: true } || !File.Exists(file)) return [];
         int server = int.Parse(File.ReadAllText(file), System.Globalization.CultureInfo.InvariantCulture);
         return [server, .. LinuxProcess.Below(server)];

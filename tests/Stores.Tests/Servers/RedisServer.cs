@@ -9,12 +9,12 @@ namespace AspireElection.Stores.Tests.Servers;
 public sealed class RedisServer : RealServer
 {
     public RedisServer()
-        : this(Found())
+        : this(Found)
     {
     }
 
-    private RedisServer(LocalServer server)
-        : base(server)
+    private RedisServer(Func<LocalServer> find)
+        : base(find)
     {
     }
 
@@ -28,8 +28,8 @@ public sealed class RedisServer : RealServer
     /// <param name="password">That of the others; empty for the first one.</param>
     public static RedisServer OfCluster(string password)
     {
-        var (found, bus) = (Found(), LoopbackPort.Free());
-        return new RedisServer(found with { Password = password.Length > 0 ? password : found.Password, Flags = $"--cluster-enabled yes --cluster-port {bus}" }) { BusPort = bus };
+        var (found, bus) = (Found(), FreePorts.Next());
+        return new RedisServer(() => found with { Password = password.Length > 0 ? password : found.Password, Flags = $"--cluster-enabled yes --cluster-port {bus}" }) { BusPort = bus };
     }
 
     internal override async Task AskAsync(CancellationToken cancellation)
@@ -44,7 +44,7 @@ public sealed class RedisServer : RealServer
         if (!reply.Contains("+PONG", StringComparison.Ordinal)) throw new IOException(reply);
     }
 
-    private static LocalServer Found() => Programs.Need("redis", () => LocalServer.Redis(LoopbackPort.Free()));
+    private static LocalServer Found() => Programs.Need("redis", () => LocalServer.Redis(FreePorts.Next()));
 
     private protected override bool MeansNotYet(Exception exception) => exception is SocketException or IOException;
 }

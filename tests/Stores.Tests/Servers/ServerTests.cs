@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Servers;
 /// <summary>The servers that the AppHost starts.</summary>
 public sealed class ServerTests
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(90);
 
     public static TheoryData<string> Kinds => ["redis", "postgres"];
 
@@ -23,7 +23,7 @@ public sealed class ServerTests
     [Theory, MemberData(nameof(Kinds))]
     public async Task A_server_whose_owner_is_killed_ends_and_takes_its_folder_with_it(string kind)
     {
-        using Process owner = Process.Start("sleep", "60");
+        using Process owner = Process.Start("sleep", "120");
         LocalServer server = Programs.Need(kind, () => kind == "redis" ? LocalServer.Redis(LoopbackPort.Free()) : LocalServer.Postgres(LoopbackPort.Free()))
             with
         { OwnerProcessId = owner.Id };

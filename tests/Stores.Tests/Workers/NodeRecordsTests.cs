@@ -11,7 +11,7 @@ namespace AspireElection.Workers;
 /// </summary>
 public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncLifetime
 {
-    private const string Lease = "2s";
+    private const string Lease = "5s";
 
     private readonly WorkerProcesses _workers = [];
     private readonly string _election = $"records-{Guid.NewGuid():N}";
@@ -108,7 +108,7 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     private async Task UntilAsync(string what, Predicate<List<Record>> holds)
     {
         List<Record> records = [];
-        await Wait.UntilAsync(async () => holds(records = await ReadAsync()), what, () => $"The table says\n{string.Join('\n', records)}");
+        await Wait.UntilAsync(async () => holds(records = await ReadAsync()), what, () => $"The table says\n{string.Join('\n', records)}", TimeSpan.FromMinutes(1));
     }
 
     private static long TermOf(WorkerProcess worker) =>

@@ -2,14 +2,15 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Serialization;
+using AspireElection.Faults;
 using AspireElection.Faults.Harness;
 
 namespace AspireElection.Workers;
 
-/// <summary>Workers of the first release and of this one, side by side on one store: what a rolling update and its undoing do.</summary>
+/// <summary>Workers of an earlier release and of this one, side by side on one store, as in a rolling update and in its rollback.</summary>
 public sealed class RollingUpdateTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly WorkerProcesses _started = [];
@@ -17,20 +18,21 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     private readonly Dictionary<WorkerProcess, TimeSpan> _killedAt = [];
     private Ground? _ground;
 
-    /// <summary>Every store of the first release, with the update and with its undoing.</summary>
-    public static TheoryData<string, bool> Updates => new()
-    {
-        { "redis", true }, { "redis", false },
-        { "postgres", true }, { "postgres", false },
-        { "etcd", true }, { "etcd", false },
-        { "file", true }, { "file", false },
-        { "quorum", true }, { "quorum", false },
-    };
+    /// <summary>Every store of the first release, in an update and in a rollback.</summary>
+    public static MatrixTheoryData<string, bool> FirstUpdates => new(Fault.Everywhere.Except(["kubernetes"]), [true, false]);
 
-    [Theory, MemberData(nameof(Updates))]
-    public async Task Old_and_new_workers_elect_one_leader_side_by_side(string store, bool toNew)
+    /// <summary>Every store, in an update and in a rollback.</summary>
+    public static MatrixTheoryData<string, bool> LatestUpdates => new(Fault.Everywhere, [true, false]);
+
+    [Theory, MemberData(nameof(LatestUpdates))]
+    public Task Workers_elect_one_leader_beside_those_of_the_latest_release(string store, bool toNew) => UpdateAsync(EarlierRelease.Latest, store, toNew);
+
+    [Theory, MemberData(nameof(FirstUpdates)), FullTier]
+    public Task Workers_elect_one_leader_beside_those_of_the_first_release(string store, bool toNew) => UpdateAsync(EarlierRelease.First, store, toNew);
+
+    private async Task UpdateAsync(string commit, string store, bool toNew)
     {
-        var (old, current) = (FirstRelease.Worker, Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
+        var (old, current) = (await EarlierRelease.WorkerAsync(commit), Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
         var (going, coming) = toNew ? (old, current) : (current, old);
         await (_ground = Ground.Of(store)).StartAsync();
         string[] nodes = ["n1", "n2", "n3"];
@@ -78,7 +80,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
 
     private Task StartAsync(string node, string worker, int priority = 0)
     {
-        var flags = $"--store {_ground!.Store} --lock-name {Ground.Election} --node-id {node} --priority {priority} --lease-duration 2s {_ground.Flags}";
+        var flags = $"--store {_ground!.Store} --lock-name {Ground.Election} --node-id {node} --priority {priority} --lease-duration 3s {_ground.Flags}";
         _running[node] = _started.Own(new WorkerProcess(new ProcessStartInfo("dotnet", $"\"{worker}\" {flags}"), _ground.Variables(_ground.Server?.Port ?? 0)));
         return _running[node].ListensAsync();
     }

@@ -14,7 +14,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
 {
     private const string AdminToken = "transitions-admin-token";
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(6);
     private static readonly string[] Order = ["silence", "drain", "release", "grant", "first job"];
 
     [Theory]
@@ -108,7 +108,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     }
 
     private WorkerProcess Start(string kind, string election, string id, string flags) => new(
-        $"--store {kind} --lock-name {election} --node-id {id} --lease-duration 2s {flags}",
+        $"--store {kind} --lock-name {election} --node-id {id} --lease-duration {Lease.TotalSeconds}s {flags}",
         $"ConnectionStrings__{kind}={(kind == "redis" ? redis.ConnectionString : postgres.ConnectionString)}",
         $"ELECTION_ADMIN_TOKEN={AdminToken}");
 }

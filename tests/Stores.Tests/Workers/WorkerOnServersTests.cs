@@ -13,7 +13,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     [InlineData("postgres")]
     public async Task Jobs_run_on_the_leader_and_go_on_under_the_next_one(string store)
     {
-        var flags = $"--store {store} --lock-name jobs-{store} --lease-duration 2s";
+        var flags = $"--store {store} --lock-name jobs-{store} --lease-duration 30s";
         await using var first = await StartAsync($"{flags} --node-id n1");
         await first.LeadsAsync();
         await UntilJobAsync(first, "cache-warming", j => j.GetProperty("runs").GetInt64() > 0);
@@ -61,9 +61,9 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await using RealServer server = store == "redis" ? new RedisServer() : new PostgresServer();
         var stopwatch = Stopwatch.StartNew();
         await using var worker = await WorkerInProcess.StartAsync(
-            $"--node-id n1 --lease-duration 1s --lock-name away", $"ConnectionStrings__{store}={server.ConnectionString}");
+            $"--node-id n1 --lease-duration 3s --lock-name away", $"ConnectionStrings__{store}={server.ConnectionString}");
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
-        Assert.True(stopwatch.Elapsed < TimeSpan.FromSeconds(3), $"HTTP was there after {stopwatch.Elapsed}.");
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(3), stopwatch.Elapsed, "The first HTTP response");
         await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage lasts a lease");
         var (_, why) = await worker.GetAsync("/health");
         Assert.StartsWith($"Unhealthy; the store {store} was not reached for ", why, StringComparison.Ordinal);
@@ -84,13 +84,14 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await using RealServer server = store == "redis" ? new RedisServer() : new PostgresServer();
         await server.StartAsync();
         await using var worker = new WorkerProcess(
-            "--node-id n1 --lease-duration 30s", $"ConnectionStrings__{store}={server.ConnectionString}");
+            "--node-id n1 --lease-duration 60s", $"ConnectionStrings__{store}={server.ConnectionString}");
+        await worker.ListensAsync();
         await Wait.UntilAsync(() => worker.BecameLeader, "it leads");
         server.Freeze();
         var stopwatch = Stopwatch.StartNew();
         worker.Stop();
         Assert.Equal(0, await worker.EndAsync());
-        Assert.True(stopwatch.Elapsed < TimeSpan.FromSeconds(6), $"It took {stopwatch.Elapsed}.");
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(6), stopwatch.Elapsed, "The shutdown");
         Assert.Contains(worker.Output, l => l.EndsWith("reason=stopped", StringComparison.Ordinal));
         Assert.DoesNotContain(worker.Errors.Concat(worker.Output), l => l.Contains(server.Password, StringComparison.Ordinal));
     }

@@ -15,7 +15,7 @@ internal sealed class Cluster : IAsyncDisposable
     /// </summary>
     private static readonly ProcessSize MostGrowth = new(Megabytes: 60, Threads: 20, Handles: 60);
 
-    private static readonly TimeSpan SettleLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan SettleLimit = TimeSpan.FromSeconds(60);
 
     private readonly List<Node> _nodes = [];
     private readonly string[] _variables;

@@ -20,7 +20,7 @@ internal sealed class KubernetesGround : LedgerGround
 
     public override async Task StartAsync()
     {
-        await _server.InitializeAsync();
+        await _server.StartWithEtcdAsync();
         await base.StartAsync();
     }
 

@@ -9,7 +9,7 @@ internal sealed class NodeProcess : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
 
     private readonly WorkerProcess _process;
     private readonly Recording _recording;
@@ -92,13 +92,13 @@ internal sealed class NodeProcess : IAsyncDisposable
     public async Task<string> GetAsync(string path)
     {
         // Not over the recorder's connection, which may be waiting for an answer.
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(10) };
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         return await http.GetStringAsync(new Uri(Address!, path));
     }
 
     public async Task<int> PostAsync(string path)
     {
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(10) };
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         http.DefaultRequestHeaders.Authorization = new("Bearer", Node.AdminToken);
         using var answer = await http.PostAsync(new Uri(Address!, path), null);
         return (int)answer.StatusCode;

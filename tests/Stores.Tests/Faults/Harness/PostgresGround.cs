@@ -37,7 +37,7 @@ internal sealed class PostgresGround : Ground
     public override async Task StartAsync()
     {
         await _server.StartAsync();
-        _source = NpgsqlDataSource.Create(_server.ConnectionString + ";Timeout=2;Command Timeout=5");
+        _source = NpgsqlDataSource.Create(_server.ConnectionString + ";Timeout=15;Command Timeout=15");
         await using var set = _source.CreateCommand(SetUp);
         await set.ExecuteNonQueryAsync();
         _gate = new NpgsqlConnection(_server.ConnectionString + ";Pooling=false");

@@ -28,7 +28,7 @@ internal sealed class RedisGround(bool endsWithConnection = false) : Ground
     public override async Task StartAsync()
     {
         await _server.StartAsync();
-        _client = await ConnectionMultiplexer.ConnectAsync(_server.ConnectionString + ",abortConnect=false,allowAdmin=true,syncTimeout=2000");
+        _client = await ConnectionMultiplexer.ConnectAsync(_server.ConnectionString + ",abortConnect=false,allowAdmin=true,syncTimeout=15000");
     }
 
     public override IEnumerable<string> Variables(int port) =>

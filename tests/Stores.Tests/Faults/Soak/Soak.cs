@@ -6,7 +6,7 @@ namespace AspireElection.Faults.Soaks;
 /// <summary>Fault after fault on one cluster, at random from a seed, with every checker running all the time.</summary>
 internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int seed, Action<string> say)
 {
-    private static readonly TimeSpan Lease = StoreCluster.Lease;
+    private static readonly TimeSpan Lease = StoreCluster.TimedLease;
     private static readonly TimeSpan BetweenLines = TimeSpan.FromSeconds(10);
 
     private readonly Random _random = new(seed);
@@ -20,7 +20,7 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
     public TimeSpan Duration => duration;
 
     /// <summary>All stores, less Kubernetes where no API server can be started.</summary>
-    public static string[] StoresHere => [.. Fault.Everywhere.Where(store => store != "kubernetes" || KubernetesServer.Program is not null)];
+    public static string[] StoresHere => [.. Fault.Everywhere.Where(store => store != "kubernetes" || KubernetesServer.IsAvailable)];
 
     public IReadOnlyList<string> Stores => stores;
 

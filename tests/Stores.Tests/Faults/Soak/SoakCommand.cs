@@ -9,7 +9,7 @@ internal static class SoakCommand
     private const string Usage = """
         ./test soak [DURATION] [--store redis|postgres|etcd|kubernetes|file|quorum] [--seed N] [--report FILE]
           DURATION        such as 90s or 10m, 60s without; without --store an equal part of it on each store
-          --store STORE   only one store; kubernetes needs KUBERNETES_SERVER_START
+          --store STORE   only one store; kubernetes needs kube-apiserver, or micromamba to fetch it
           --seed N        the same faults in the same order as another run
           --report FILE   where the report goes, default artifacts/soak.md
         """;

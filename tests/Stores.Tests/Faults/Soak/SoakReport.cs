@@ -13,7 +13,7 @@ internal static class SoakReport
         var text = new StringBuilder();
         Line(text, $"# Soak of {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC");
         Line(text, $"");
-        Line(text, $"{soak.Duration.TotalSeconds:0} s on {string.Join(", ", soak.Stores)}, lease {StoreCluster.Lease.TotalSeconds:0.#} s, four workers, seed {soak.Seed}; {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
+        Line(text, $"{soak.Duration.TotalSeconds:0} s on {string.Join(", ", soak.Stores)}, lease {StoreCluster.TimedLease.TotalSeconds:0.#} s, four workers, seed {soak.Seed}; {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
         Line(text, $"");
         Line(text, $"- changes of the leader: {soak.Changes}");
         Line(text, $"- faults: {soak.Strikes}");
@@ -30,7 +30,7 @@ internal static class SoakReport
         Line(text, $"|---|---|---:|---:|---:|---:|---:|---:|");
         foreach (var f in soak.Figures.OrderBy(f => f.Store).ThenByDescending(f => f.Strikes))
         {
-            var bound = f.Fault.BoundOn(f.Store, StoreCluster.Lease).TotalMilliseconds;
+            var bound = f.Fault.BoundOn(f.Store, StoreCluster.TimedLease).TotalMilliseconds;
             Line(text, $"| {f.Store} | {f.Fault.Name} | {f.Strikes} | {Median(f.Gaps)} | {Worst(f.Gaps)} | {Median(f.Recoveries)} | {Worst(f.Recoveries)} | {bound:0} |");
         }
 

@@ -1,0 +1,11 @@
+name: Set up the integration tests
+description: Installs the tools that the tests cannot fetch without root or without a conda client.
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-dotnet@v4
+      with:
+        global-json-file: global.json
+    - uses: mamba-org/setup-micromamba@v2
+    - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends wine wine64
+      shell: bash

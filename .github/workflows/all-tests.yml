@@ -1,0 +1,18 @@
+name: all tests
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  all:
+    runs-on: ubuntu-latest
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The rolling-update tests build earlier releases from the history.
+          fetch-depth: 0
+      - uses: ./.github/actions/set-up-integration
+      - run: ./test all
