@@ -13,6 +13,9 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
+    /// <summary>Aspire's proxy can leave a request to a starting replica unanswered, which must not delay the next poll for long.</summary>
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>Whether Aspire has each replica running. Telling it of another one would make a resource that is none.</summary>
     private readonly ConcurrentDictionary<string, bool> _runs = new();
 
@@ -41,9 +44,23 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
         }
     }
 
+    private async Task<WorkersElection?> PollAsync(CancellationToken stoppingToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+        timeout.CancelAfter(PollTimeout);
+        try
+        {
+            return await WorkersElection.AskAsync(workers, election, token, timeout.Token);
+        }
+        catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
     private async Task TellAsync(CancellationToken stoppingToken)
     {
-        if (await WorkersElection.AskAsync(workers, election, token, stoppingToken) is not { } seen)
+        if (await PollAsync(stoppingToken) is not { } seen)
             return;
         foreach (var (id, runs) in _runs)
         {

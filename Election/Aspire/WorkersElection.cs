@@ -15,7 +15,8 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
 
     private static readonly HttpClient Http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
     {
-        Timeout = TimeSpan.FromSeconds(2),
+        // A command is sent only once, so it must survive a stall of a busy machine.
+        Timeout = TimeSpan.FromSeconds(10),
         MaxResponseContentBufferSize = 1024 * 1024,
     };
 
