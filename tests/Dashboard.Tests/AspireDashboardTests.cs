@@ -3,7 +3,7 @@ using System.Globalization;
 namespace AspireElection.Dashboard.Tests;
 
 /// <summary>The real Aspire dashboard shows the election: who leads, what the workers say, its traces and its metrics.</summary>
-[Collection("aspire")]
+[Collection("aspire"), FullTier]
 public sealed class AspireDashboardTests(AspireRun run)
 {
     [Fact]

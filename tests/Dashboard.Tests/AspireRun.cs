@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using AspireElection.Dashboard.Tests.Browsing;
+using Xunit.Sdk;
 
 namespace AspireElection.Dashboard.Tests;
 
@@ -14,15 +15,20 @@ public sealed class AspireRun : IAsyncLifetime
     private Uri dashboard = null!;
     private Uri worker = null!;
 
+    /// <summary>xUnit fails the tests of a fixture that throws a skip, so it is rethrown when a test uses the fixture.</summary>
+    private SkipException? skip;
+
     /// <summary>The login link, with its token.</summary>
     internal Uri Link { get; private set; } = null!;
 
-    internal IBrowserContext Browser => context!;
+    internal IBrowserContext Browser => skip is null ? context! : throw skip;
 
     public async ValueTask InitializeAsync()
     {
         try
         {
+            var args = MachineServers.Prefer(["--store", "redis"]);
+            chromium = await Chromium.StartAsync();
             host = new AppHostProcess(
                 new Dictionary<string, string>
                 {
@@ -30,14 +36,17 @@ public sealed class AspireRun : IAsyncLifetime
                     // A test run that is killed takes its AppHost with it.
                     ["ASPIRE_CLI_PID"] = Environment.ProcessId.ToString(System.Globalization.CultureInfo.InvariantCulture),
                 },
-                "--store", "redis");
-            chromium = await Chromium.StartAsync();
+                args);
             context = await chromium.NewContextAsync(new BrowserNewContextOptions { ViewportSize = new ViewportSize { Width = 1280, Height = 800 } });
             context.SetDefaultTimeout((float)Limit.TotalMilliseconds);
             Link = new Uri(await host.AddressAsync("aspire"));
             dashboard = new Uri(Link.GetLeftPart(UriPartial.Authority));
             worker = new Uri(await host.AddressAsync("worker"));
             await LogInAsync();
+        }
+        catch (SkipException unavailable)
+        {
+            skip = unavailable;
         }
         catch
         {
@@ -60,6 +69,7 @@ public sealed class AspireRun : IAsyncLifetime
     internal Task<ElectionView> ElectionAsync(long afterTerm = 0) =>
         Wait.UntilAsync<ElectionView>("three members and a leader", Limit, async () =>
         {
+            if (skip is not null) throw skip;
             var view = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(worker, "/election")))![0];
             return (view is { Leader: { } leader, Members.Length: 3 } && leader.Term > afterTerm ? view : null, view.ToString());
         });
@@ -82,15 +92,17 @@ public sealed class AspireRun : IAsyncLifetime
     {
         http.Dispose();
         if (chromium is not null) await chromium.DisposeAsync();
+        chromium = null;
         if (host is null) return;
         host.Send(Signal.Terminate);
         try
         {
-            await host.WaitForExitAsync(TimeSpan.FromSeconds(15));
+            await host.WaitForExitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(15)));
         }
         finally
         {
             host.Dispose();
+            host = null;
         }
     }
 

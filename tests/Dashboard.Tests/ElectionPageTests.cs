@@ -8,11 +8,10 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
-    [Fact]
-    public async Task The_page_loads_in_under_a_second_and_says_who_leads()
+    [Fact, FullTier]
+    public async Task The_page_loads_in_under_a_second()
     {
-        var views = await run.AgreeAsync();
-        var leader = views.Single(v => v.IsLeader);
+        await run.AgreeAsync();
         await using var page = await run.OpenAsync();
         var times = new List<double>();
         for (var i = 0; i < 5; i++)
@@ -24,6 +23,14 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         output.WriteLine($"{run.Store}: loaded in {string.Join(", ", times.Select(t => $"{t:0}"))} ms");
         // The quickest of five: a machine that is busy with something else says nothing about the page.
         Assert.InRange(times.Min(), 1, s_second.TotalMilliseconds);
+        page.AssertNothingWentWrong();
+    }
+
+    [Fact]
+    public async Task The_page_shows_the_leader_and_its_term()
+    {
+        var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
+        await using var page = await run.OpenAsync();
 
         var shown = await page.UntilShowsAsync("the leader and its term", s => s.Leader == leader.NodeId && s.Term == leader.Term);
         Assert.Contains(leader.NodeId, shown.Sentence, StringComparison.Ordinal);
@@ -32,7 +39,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
     }
 
     [Fact]
-    public async Task A_leader_killed_by_the_button_its_successor_and_the_gap_are_shown_within_a_second()
+    public async Task Killing_the_leader_with_the_button_shows_its_successor_and_the_gap()
     {
         var before = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenSettledAsync(admin: false);
@@ -51,8 +58,11 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         var late = shown.When - after.Leader!.Since;
         var told = gap.When - after.Leader.Since;
         output.WriteLine($"{run.Store}: the new leader was shown {late.TotalMilliseconds:0} ms after its term began, the gap after {told.TotalMilliseconds:0} ms: {gap.Transition}");
-        Assert.True(late < Bound, $"the new leader was shown {late.TotalMilliseconds:0} ms after its term began, which is over {Bound.TotalMilliseconds:0}");
-        Assert.True(told < Bound, $"the gap was shown {told.TotalMilliseconds:0} ms after the term began, which is over {Bound.TotalMilliseconds:0}");
+        if (TimingBounds.Enforced)
+        {
+            Assert.True(late < Bound, $"the new leader was shown {late.TotalMilliseconds:0} ms after its term began, which is over {Bound.TotalMilliseconds:0}");
+            Assert.True(told < Bound, $"the gap was shown {told.TotalMilliseconds:0} ms after the term began, which is over {Bound.TotalMilliseconds:0}");
+        }
 
         var drill = await admin.UntilShowsAsync("the result of the drill", s => s.Drill.Contains($"leads in term …{after.Term % 10_000:0000}", StringComparison.Ordinal));
         output.WriteLine($"{run.Store}: {drill.Drill}");

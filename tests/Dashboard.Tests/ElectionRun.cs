@@ -1,25 +1,29 @@
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Tests.Browsing;
 using AspireElection.Tests.Machine;
+using Xunit.Sdk;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>One topology of three workers with a lease of 2 s, and one browser, for all tests of a store.</summary>
-public abstract partial class ElectionRun(string store) : IAsyncLifetime
+/// <summary>One topology of three workers and one browser, shared by the tests of a collection.</summary>
+public abstract partial class ElectionRun(string store, string leaseDuration) : IAsyncLifetime
 {
     private const string WorkersToken = "token-of-the-workers-of-a-test";
     private const string PageToken = "token-of-the-page-of-a-test";
     private RunningTopology? topology;
     private Chromium? chromium;
 
+    /// <summary>xUnit fails the tests of a fixture that throws a skip, so it is rethrown when a test uses the fixture.</summary>
+    private SkipException? skip;
+
     internal string Store => store;
 
-    internal RunningTopology Topology => topology!;
+    internal RunningTopology Topology => skip is null ? topology! : throw skip;
 
-    internal Chromium Chromium => chromium!;
+    internal Chromium Chromium => skip is null ? chromium! : throw skip;
 
     /// <summary>The read-only address of the election page.</summary>
-    internal Uri Page { get; private set; } = null!;
+    internal Uri Page => Topology.Application.GetEndpoint("dashboard", "http");
 
     /// <summary>What the admin link gives: it works once, and the tests share what it gave.</summary>
     private string Key { get; set; } = "";
@@ -36,17 +40,21 @@ public abstract partial class ElectionRun(string store) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // The AppHost is inside this process and the workers inherit from it.
-        Environment.SetEnvironmentVariable("LEASE_DURATION", "2s");
+        Environment.SetEnvironmentVariable("LEASE_DURATION", leaseDuration);
         Environment.SetEnvironmentVariable("ELECTION_ADMIN_TOKEN", WorkersToken);
         Environment.SetEnvironmentVariable("DASHBOARD_ADMIN_TOKEN", PageToken);
         try
         {
+            var args = MachineServers.Prefer(["--store", store]);
             chromium = await Chromium.StartAsync();
-            topology = await RunningTopology.StartAsync("--store", store);
-            await topology.Application.ResourceNotifications.WaitForResourceHealthyAsync("dashboard").WaitAsync(TimeSpan.FromSeconds(60));
+            topology = await RunningTopology.StartAsync(args);
+            await topology.Application.ResourceNotifications.WaitForResourceHealthyAsync("dashboard").WaitAsync(Wait.Startup);
             using var client = topology.Application.CreateHttpClient("dashboard");
-            Page = client.BaseAddress!;
             Key = KeyInForm().Match(await client.GetStringAsync(new Uri(Page, $"/admin?token={PageToken}"))).Groups[1].Value;
+        }
+        catch (SkipException unavailable)
+        {
+            skip = unavailable;
         }
         catch
         {
@@ -75,7 +83,7 @@ public abstract partial class ElectionRun(string store) : IAsyncLifetime
     /// <summary>Stops or starts the server of the store, as somebody would in the Aspire dashboard.</summary>
     internal async Task CommandServerAsync(string command)
     {
-        var server = await Topology.Application.ResourceNotifications.WaitForResourceAsync(store, _ => true).WaitAsync(TimeSpan.FromSeconds(10));
+        var server = await Topology.Application.ResourceNotifications.WaitForResourceAsync(store, _ => true).WaitAsync(TimingBounds.Generous);
         var result = await Topology.Application.ResourceCommands.ExecuteCommandAsync(server.ResourceId, command);
         Assert.True(result.Success, result.Message);
     }
@@ -83,22 +91,12 @@ public abstract partial class ElectionRun(string store) : IAsyncLifetime
     /// <summary>Sends a signal to a replica, and first to what started it: that would look after it.</summary>
     internal async Task SignalAsync(int signal, string replica)
     {
-        var started = await ProcessOfAsync("worker", replica);
+        var started = await Topology.ProcessIdAsync("worker", replica);
         LinuxProcess.Send([started, .. LinuxProcess.Below(started)], signal);
     }
 
     /// <summary>The server of the store with all that it has started, without the script that looks after it.</summary>
-    internal async Task<IReadOnlyList<int>> ServerProcessesAsync() => LinuxProcess.Below(await ProcessOfAsync(store, null));
-
-    private async Task<int> ProcessOfAsync(string resource, string? id)
-    {
-        var seen = await Topology.Application.ResourceNotifications
-            .WaitForResourceAsync(resource, e => (id is null || e.ResourceId == id) && Pid(e) > 0).WaitAsync(TimeSpan.FromSeconds(10));
-        return Pid(seen);
-
-        static int Pid(ResourceEvent told) => told.Snapshot.Properties.FirstOrDefault(p => p.Name == "executable.pid")?.Value is { } pid
-            ? Convert.ToInt32(pid, System.Globalization.CultureInfo.InvariantCulture) : 0;
-    }
+    internal async Task<IReadOnlyList<int>> ServerProcessesAsync() => LinuxProcess.Below(await Topology.ProcessIdAsync(store));
 
     [GeneratedRegex("name=\"key\" value=\"([0-9a-f]+)\"")]
     private static partial Regex KeyInForm();
@@ -110,15 +108,23 @@ public abstract partial class ElectionRun(string store) : IAsyncLifetime
     {
         if (chromium is not null) await chromium.DisposeAsync();
         if (topology is not null) await topology.DisposeAsync();
+        (chromium, topology) = (null, null);
     }
 }
 
-public sealed class RedisRun() : ElectionRun("redis");
+/// <summary>On a busy machine a stall would outlast a short lease and replace the leader in the middle of a test.</summary>
+public sealed class RedisRun() : ElectionRun("redis", TimingBounds.Enforced ? "2s" : "10s");
 
-public sealed class PostgresRun() : ElectionRun("postgres");
+/// <summary>For tests that wait for the lease to expire.</summary>
+public sealed class ShortLeaseRedisRun() : ElectionRun("redis", "2s");
+
+public sealed class PostgresRun() : ElectionRun("postgres", "2s");
 
 [CollectionDefinition("redis")]
 public sealed class RedisCollection : ICollectionFixture<RedisRun>;
+
+[CollectionDefinition("redis with a short lease")]
+public sealed class ShortLeaseRedisCollection : ICollectionFixture<ShortLeaseRedisRun>;
 
 [CollectionDefinition("postgres")]
 public sealed class PostgresCollection : ICollectionFixture<PostgresRun>;

@@ -7,10 +7,8 @@ namespace AspireElection.Dashboard.Tests;
 public sealed class PageForEverybodyTests(RedisRun run, ITestOutputHelper output)
 {
     [Theory]
-    [InlineData(360, ColorScheme.Light)]
     [InlineData(360, ColorScheme.Dark)]
     [InlineData(1600, ColorScheme.Light)]
-    [InlineData(1600, ColorScheme.Dark)]
     public async Task Everything_fits_can_be_read_and_has_a_name(int width, ColorScheme scheme)
     {
         await using var page = await run.OpenSettledAsync(width, scheme);
@@ -23,6 +21,12 @@ public sealed class PageForEverybodyTests(RedisRun run, ITestOutputHelper output
         Findings.AssertNone("accessibility", await Accessibility.ViolationsAsync(page));
         page.AssertNothingWentWrong();
     }
+
+    [Theory, FullTier]
+    [InlineData(360, ColorScheme.Light)]
+    [InlineData(1600, ColorScheme.Dark)]
+    public Task Layout_contrast_and_accessibility_hold_in_the_other_color_scheme(int width, ColorScheme scheme) =>
+        Everything_fits_can_be_read_and_has_a_name(width, scheme);
 
     [Fact]
     public async Task Everything_is_reached_by_keyboard_and_the_focus_is_seen()
@@ -52,6 +56,8 @@ public sealed class PageForEverybodyTests(RedisRun run, ITestOutputHelper output
     public async Task Without_script_the_present_state_is_shown()
     {
         var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
+        // This page is rendered only once, and the dashboard can learn of a new leader later than the workers do.
+        await run.Topology.WaitUntilPageShowsAsync(leader);
         await using var page = await run.OpenAsync(script: false);
 
         var board = await page.Page.Locator("#board").InnerTextAsync();

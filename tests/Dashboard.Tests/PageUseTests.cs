@@ -16,7 +16,7 @@ public sealed class PageUseTests(RedisRun run)
         var text = await told.InnerTextAsync();
         // Not by their number: only the last runs have a bar.
         var newest = await bars.Locator("label").Last.GetAttributeAsync("for");
-        await Wait.UntilAsync<string>("another run", TimeSpan.FromSeconds(30), async () => (await bars.Locator("label").Last.GetAttributeAsync("for") != newest ? "yes" : null, "no other run"));
+        await Wait.UntilAsync<string>("another run", TimingBounds.Limit(TimeSpan.FromSeconds(30)), async () => (await bars.Locator("label").Last.GetAttributeAsync("for") != newest ? "yes" : null, "no other run"));
         Assert.Equal(text, await told.InnerTextAsync());
         page.AssertNothingWentWrong();
     }
@@ -26,14 +26,18 @@ public sealed class PageUseTests(RedisRun run)
     {
         await using var page = await run.OpenSettledAsync();
         var button = page.Page.GetByRole(AriaRole.Button, new() { Name = "Run now stale-members" });
+        var number = await FormNumberAsync();
         await button.FocusAsync();
         await page.Page.Keyboard.PressAsync("Enter");
         await page.UntilShowsAsync("the job that was asked for", s => s.Drill.Contains("Run now: stale-members", StringComparison.Ordinal) && s.Drill.Contains("runs it", StringComparison.Ordinal));
+        // A form can be submitted only once. Its new number arrives in a separate request, possibly after the drill is shown.
+        await Wait.UntilAsync<string>("a renewed form", AspireRun.Limit, async () => (await FormNumberAsync() != number ? "yes" : null, "the form is unchanged"));
         await AspireRun.Expect(button).ToBeFocusedAsync();
-        // Its form is good for another order.
         await page.Page.Keyboard.PressAsync("Enter");
         await AspireRun.Expect(page.Page.Locator("[data-drill]", new() { HasText = "Run now: stale-members" })).ToHaveCountAsync(2);
         page.AssertNothingWentWrong();
+
+        Task<string> FormNumberAsync() => button.EvaluateAsync<string>("button => button.form.elements.number.value");
     }
 
     [Fact]

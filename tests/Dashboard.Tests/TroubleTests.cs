@@ -98,8 +98,8 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
     private static partial Regex GapInIncident();
 }
 
-[Collection("redis")]
-public sealed class RedisTroubleTests(RedisRun run, ITestOutputHelper output) : TroubleTests(run, output);
+[Collection("redis with a short lease"), FullTier]
+public sealed class RedisTroubleTests(ShortLeaseRedisRun run, ITestOutputHelper output) : TroubleTests(run, output);
 
 [Collection("postgres"), FullTier]
 public sealed class PostgresTroubleTests(PostgresRun run, ITestOutputHelper output) : TroubleTests(run, output);

@@ -13,7 +13,6 @@ internal sealed class AppHostProcess : IDisposable
 
     public AppHostProcess(IReadOnlyDictionary<string, string> environment, params string[] args)
     {
-        if (!OperatingSystem.IsLinux()) throw Xunit.Sdk.SkipException.ForSkip("What an AppHost leaves behind is looked for in /proc, which only Linux has");
         var start = new ProcessStartInfo("dotnet", [typeof(Projects.AppHost).Assembly.Location, .. MachineServers.Prefer(args)])
         {
             RedirectStandardOutput = true,
@@ -43,9 +42,13 @@ internal sealed class AppHostProcess : IDisposable
 
     public IReadOnlyList<int> Processes => LinuxProcess.With(mark);
 
+    /// <summary>Skips the current test off Linux. Call it before starting an AppHost that gets far enough to start child processes.</summary>
+    public static void SkipUnlessLinux() =>
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test sends Linux signals and finds the AppHost's child processes through /proc.");
+
     /// <summary>What follows <c>name: </c> on the line that the AppHost prints at column 0.</summary>
     public Task<string> AddressAsync(string name) =>
-        Wait.UntilAsync<string>($"the line '{name}: …'", TimeSpan.FromSeconds(60), () => Task.FromResult((
+        Wait.UntilAsync<string>($"the line '{name}: …'", Wait.Startup, () => Task.FromResult((
             Lines.FirstOrDefault(l => l.StartsWith(name + ": http", StringComparison.Ordinal))?[(name.Length + 2)..],
             process.HasExited ? $"exited with {process.ExitCode}: {string.Join(' ', Errors)}" : string.Join('\n', Lines.TakeLast(3)))));
 
@@ -55,8 +58,16 @@ internal sealed class AppHostProcess : IDisposable
 
     public void Dispose()
     {
-        // The control plane may start another one while they are listed.
-        for (var round = 0; round < 10 && Processes is { Count: > 0 } left; round++) LinuxProcess.Send(left, Signal.Kill);
+        if (OperatingSystem.IsLinux())
+        {
+            // The control plane may start another process between the scan and the signal.
+            for (var round = 0; round < 10 && Processes is { Count: > 0 } left; round++) LinuxProcess.Send(left, Signal.Kill);
+        }
+        else
+        {
+            process.Kill(entireProcessTree: true);
+        }
+
         process.Dispose();
     }
 }

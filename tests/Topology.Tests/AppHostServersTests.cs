@@ -1,10 +1,13 @@
 namespace AspireElection.Topology.Tests;
 
 /// <summary>Where the servers run, told by the first lines of the AppHost.</summary>
+[IntegrationTier]
 public sealed class AppHostServersTests
 {
     private const string Refusing = "run) echo 'Error: crun: operation not permitted' >&2; exit 126 ;;";
     private const string Why = "docker run failed: Error: crun: operation not permitted";
+
+    public AppHostServersTests() => AppHostProcess.SkipUnlessLinux();
 
     [Fact]
     public async Task An_engine_that_answers_but_runs_nothing_leaves_the_servers_to_the_machine_or_the_election_to_files()
@@ -26,7 +29,7 @@ public sealed class AppHostServersTests
         engines.Add("docker", Refusing);
         engines.Add("podman", Refusing);
         using var host = Start(engines, "--servers", "containers");
-        await host.WaitForExitAsync(TimeSpan.FromSeconds(30));
+        await host.WaitForExitAsync(Wait.Startup);
 
         Assert.Equal(2, host.ExitCode);
         Assert.Equal(
@@ -65,13 +68,14 @@ public sealed class AppHostServersTests
 
         Assert.Single(host.Folders);
         host.Send(Signal.Terminate);
-        await host.WaitForExitAsync(TimeSpan.FromSeconds(10));
+        await host.WaitForExitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(10)));
         Assert.Empty(host.Folders);
     }
 
     [Fact]
     public async Task A_server_that_ends_while_the_workers_wait_for_it_is_told()
     {
+        MachineServers.SkipUnlessSupported();
         using var programs = new StandInPrograms();
         programs.Add("redis-server", "*) exit 3 ;;");
         using var host = Start(programs, "--servers", "local");
@@ -84,6 +88,6 @@ public sealed class AppHostServersTests
         new(new Dictionary<string, string> { ["PATH"] = engines.Path }, args);
 
     private static Task<string> LineAsync(AppHostProcess host, string beginning) =>
-        Wait.UntilAsync<string>($"the line '{beginning}…'", TimeSpan.FromSeconds(60), () => Task.FromResult((
+        Wait.UntilAsync<string>($"the line '{beginning}…'", Wait.Startup, () => Task.FromResult((
             host.Lines.FirstOrDefault(l => l.StartsWith(beginning, StringComparison.Ordinal)), string.Join('\n', host.Lines.Concat(host.Errors)))));
 }

@@ -22,16 +22,18 @@ public sealed class ContainerEngineTests : IDisposable
         Assert.Equal($"{engine} {expected}", await new ContainerEngine(engine).TryAsync(s_trials, said));
     }
 
-    [Theory]
+    [Theory, IntegrationTier]
     [InlineData("info")]
     [InlineData("pull")]
     [InlineData("run")]
     public async Task An_engine_that_hangs_is_given_up(string command)
     {
         var engine = engines.Add("docker", $"{command}) sleep 60 ;; image) exit 1 ;;");
-        var limit = TimeSpan.FromSeconds(2);
+        // Only the command that hangs gets the short timeout: the others must succeed on a busy machine.
+        TimeSpan LimitOf(string step) => step == command ? TimeSpan.FromSeconds(2) : TimingBounds.Generous;
         var watch = Stopwatch.StartNew();
-        var problem = await new ContainerEngine(engine) { AnswerLimit = limit, FetchLimit = limit, RunLimit = limit }.TryAsync(s_trials, said);
+        var problem = await new ContainerEngine(engine) { AnswerLimit = LimitOf("info"), FetchLimit = LimitOf("pull"), RunLimit = LimitOf("run") }
+            .TryAsync(s_trials, said);
 
         Assert.Equal($"{engine} {command} took longer than 2 s", problem);
         Assert.Equal(command == "run", engines.CallsOf("docker").Any(c => c.StartsWith("rm --force aspire-election-trial-", StringComparison.Ordinal)));

@@ -7,12 +7,32 @@ public sealed class LeaderElectionTests
 {
     private static readonly string[] s_names = ["worker-1", "worker-2", "worker-3"];
 
+    /// <summary>Needs only the SDK, so it runs on every operating system.</summary>
     [Fact]
-    public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop_on_postgres() => ElectMigrateAndStopAsync("postgres");
+    public async Task A_killed_leader_is_replaced_with_a_higher_fencing_token_and_the_page_shows_its_successor()
+    {
+        await using var topology = await RunningTopology.StartAsync("--store", "file");
+        var before = await topology.AgreeAsync(replicas: 3);
+        var leader = Assert.Single(before, v => v.IsLeader);
+        Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
+        await topology.WaitUntilPageShowsAsync(leader);
 
-    [Theory, FullTier]
+        await topology.KillAsync(leader);
+
+        // The AppHost restarts the worker. If failover takes a full lease duration, the new incarnation can win under the same node ID.
+        var after = await topology.AgreeAsync(replicas: 3, afterTerm: leader.Term);
+        var successor = Assert.Single(after, v => v.IsLeader);
+        Assert.NotEqual(leader.InstanceId, successor.InstanceId);
+        Assert.True(successor.Term > leader.Term, $"The fencing token went from {leader.Term} to {successor.Term}.");
+        await topology.WaitUntilPageShowsAsync(successor);
+    }
+
+    [Fact, FullTier]
+    public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop_on_etcd() => ElectMigrateAndStopAsync("etcd");
+
+    [Theory, IntegrationTier]
     [InlineData("redis")]
-    [InlineData("etcd")]
+    [InlineData("postgres")]
     public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop(string store) => ElectMigrateAndStopAsync(store);
 
     private static async Task ElectMigrateAndStopAsync(string store)
@@ -39,6 +59,7 @@ public sealed class LeaderElectionTests
     [Fact, FullTier]
     public async Task Replicas_without_a_server_elect_among_themselves_and_a_killed_one_comes_back_as_the_peer_that_it_was()
     {
+        AppHostProcess.SkipUnlessLinux();
         await using var topology = await RunningTopology.StartAsync("--store", "quorum");
         var before = await topology.AgreeAsync(replicas: 3);
         var leader = before.Single(v => v.IsLeader);
@@ -65,7 +86,7 @@ public sealed class LeaderElectionTests
         var id = victim.NodeId;
 
         var exited = WaitForStateAsync(topology, id, s => KnownResourceStates.TerminalStates.Contains(s));
-        LinuxProcess.Send(ProcessesOf(victim), Signal.Kill);
+        await topology.KillAsync(victim);
         await exited;
         var watch = System.Diagnostics.Stopwatch.StartNew();
         await WaitForStateAsync(topology, id, s => s == KnownResourceStates.Running);

@@ -3,17 +3,30 @@ using AspireElection.Tests.Machine;
 
 namespace AspireElection.Topology.Tests;
 
-/// <summary>The topology on this machine's servers, fetched where it has none: a container engine would have images to download.</summary>
+/// <summary>Runs a topology on local server processes, because a container engine would have to download images.</summary>
 internal static class MachineServers
 {
-    /// <summary>These flags of the AppHost, with <c>--servers local</c> where the store has servers and nothing says which.</summary>
+    /// <summary>
+    /// Appends <c>--servers local</c> if the AppHost's arguments name a store that needs a server and do not say where it runs.
+    /// Skips the current test if the servers are unavailable.
+    /// </summary>
     public static string[] Prefer(string[] args)
     {
-        var store = Array.IndexOf(args, "--store") is >= 0 and var flag ? args.ElementAtOrDefault(flag + 1) : "redis";
+        var store = args.SkipWhile(a => a != "--store").ElementAtOrDefault(1);
         if (store is not ("redis" or "postgres" or "etcd") || args.Any(a => a.StartsWith("--servers", StringComparison.Ordinal))) return args;
+        SkipUnlessSupported();
         Programs.Need("redis", () => ServerExecutable.Find("redis-server"));
         Programs.Need("postgres", () => ServerExecutable.Find("postgres"));
         if (store == "etcd") Programs.Need("etcd", () => ServerExecutable.Find("etcd"));
         return [.. args, "--servers", "local"];
+    }
+
+    /// <summary>Skips the current test if the AppHost cannot run local servers on this system.</summary>
+    public static void SkipUnlessSupported()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The AppHost runs local servers only on Linux.");
+        Assert.SkipWhen(
+            ServerExecutable.Find("setpriv") is null || ServerExecutable.Find("flock") is null,
+            "The AppHost needs setpriv and flock (package util-linux) to run local servers.");
     }
 }

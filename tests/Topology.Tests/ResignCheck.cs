@@ -37,7 +37,7 @@ internal static class ResignCheck
             "worker",
             e => e.ResourceId == replica.NodeId && ValueOf(e, "election.role") == role && ValueOf(e, "election.term") == $"{term}"
                 // Only a leader can be told to resign, and only once Aspire has found it healthy.
-                && StateOf(e, "resign") == (role == "leader" ? ResourceCommandState.Enabled : ResourceCommandState.Disabled)).WaitAsync(TimeSpan.FromSeconds(30));
+                && StateOf(e, "resign") == (role == "leader" ? ResourceCommandState.Enabled : ResourceCommandState.Disabled)).WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(30)));
 
     private static ResourceCommandState StateOf(ResourceEvent change, string command) =>
         change.Snapshot.Commands.Single(c => c.Name == command).State;

@@ -1,16 +1,19 @@
+using System.Diagnostics;
+using System.Globalization;
 using System.Net.Http.Json;
+using System.Text.RegularExpressions;
 
 namespace AspireElection.Topology.Tests;
 
 /// <summary>The whole AppHost, started through Aspire's testing builder: no dashboard, random ports.</summary>
-internal sealed class RunningTopology : IAsyncDisposable
+internal sealed partial class RunningTopology : IAsyncDisposable
 {
-    /// <summary>A start takes 15 s on two idle cores, and many times that on busy ones.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(3);
-
     /// <summary>Aspire takes a request for a replica that does not listen yet, and leaves it without an answer.</summary>
     private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
     private readonly Uri shared;
+
+    /// <summary>Killed incarnations remain members until they time out, and on Windows each connection attempt to one takes seconds.</summary>
+    private readonly HashSet<string> killed = [];
 
     private RunningTopology(DistributedApplication application)
     {
@@ -23,8 +26,10 @@ internal sealed class RunningTopology : IAsyncDisposable
 
     public static async Task<RunningTopology> StartAsync(params string[] args)
     {
-        using var limit = new CancellationTokenSource(s_limit);
-        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(MachineServers.Prefer(args), limit.Token);
+        // The version check would query the package feed. Finding the servers can download them, which has a separate timeout.
+        args = [.. MachineServers.Prefer(args), "--ASPIRE_VERSION_CHECK_DISABLED=true"];
+        using var limit = new CancellationTokenSource(Wait.Startup);
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(args, limit.Token);
         var application = await builder.BuildAsync(limit.Token);
         try
         {
@@ -40,10 +45,12 @@ internal sealed class RunningTopology : IAsyncDisposable
 
     /// <summary>The view of each live replica, once there are so many, all agree on one leader of a term above the given one, and each lists itself.</summary>
     public Task<IReadOnlyList<ElectionView>> AgreeAsync(int replicas, long afterTerm = 0) =>
-        Wait.UntilAsync<IReadOnlyList<ElectionView>>($"{replicas} replicas agree on one leader after term {afterTerm}", s_limit, async () =>
+        Wait.UntilAsync<IReadOnlyList<ElectionView>>($"{replicas} replicas agree on one leader after term {afterTerm}", Wait.Startup, async () =>
         {
             var views = await ViewsAsync();
             var leaders = views.Where(v => v.IsLeader).ToList();
+            // The views are read one after another, so two leaders prove a split brain only if they have the same term.
+            Assert.Distinct(leaders.Select(v => v.Term));
             var agreed = views.Count == replicas
                 && leaders is [var leader]
                 && leader.Term > afterTerm
@@ -53,11 +60,42 @@ internal sealed class RunningTopology : IAsyncDisposable
         });
 
     public Task<IReadOnlyList<JobView>> JobsAsync(ElectionView replica, string what, Func<IReadOnlyList<JobView>, bool> wanted) =>
-        Wait.UntilAsync<IReadOnlyList<JobView>>(what, s_limit, async () =>
+        Wait.UntilAsync<IReadOnlyList<JobView>>(what, Wait.Startup, async () =>
         {
             var jobs = await http.GetFromJsonAsync<JobView[]>(new Uri(AddressOf(replica), "/jobs")) ?? [];
             return (wanted(jobs) ? jobs : null, string.Join(" | ", jobs.AsEnumerable()));
         });
+
+    /// <summary>Waits until the HTML of the election page names this leader and its term.</summary>
+    public Task WaitUntilPageShowsAsync(ElectionView leader) =>
+        Wait.UntilAsync<string>($"the page shows {leader.NodeId} in term {leader.Term}", Wait.Startup, async () =>
+        {
+            var html = await http.GetStringAsync(Application.GetEndpoint("dashboard", "http"));
+            // The timeline on the same page also lists earlier leaders and terms.
+            var facts = FactsInPage().Match(html).Value;
+            var shown = facts.Contains($"<span class=\"name\">{leader.NodeId}</span>", StringComparison.Ordinal)
+                && facts.Contains($"data-term=\"{leader.Term}\"", StringComparison.Ordinal);
+            return (shown ? facts : null, facts);
+        });
+
+    /// <summary>Kills the process of a replica, so that it cannot release its lease.</summary>
+    public async Task KillAsync(ElectionView replica)
+    {
+        using var process = Process.GetProcessById(await ProcessIdAsync("worker", replica.NodeId));
+        // The worker is a child process if Aspire started it with `dotnet run`.
+        process.Kill(entireProcessTree: true);
+        killed.Add(replica.InstanceId);
+    }
+
+    /// <summary>Returns the ID of the process that Aspire started for a resource, or for one of its replicas.</summary>
+    public async Task<int> ProcessIdAsync(string resource, string? replica = null)
+    {
+        return IdOf(await Application.ResourceNotifications
+            .WaitForResourceAsync(resource, e => (replica is null || e.ResourceId == replica) && IdOf(e) > 0).WaitAsync(Wait.Startup));
+
+        static int IdOf(ResourceEvent change) =>
+            Convert.ToInt32(change.Snapshot.Properties.FirstOrDefault(p => p.Name == "executable.pid")?.Value, CultureInfo.InvariantCulture);
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -69,7 +107,7 @@ internal sealed class RunningTopology : IAsyncDisposable
     {
         var one = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(shared, "/election")))![0];
         var views = new List<ElectionView>();
-        foreach (var member in one.Members.Where(m => m.Address is not null))
+        foreach (var member in one.Members.Where(m => m.Address is not null && !killed.Contains(m.InstanceId)))
         {
             try
             {
@@ -81,8 +119,12 @@ internal sealed class RunningTopology : IAsyncDisposable
             }
         }
 
-        return views;
+        // A restarted replica can respond at the address of its previous incarnation as well.
+        return [.. views.DistinctBy(v => v.InstanceId)];
     }
+
+    [GeneratedRegex("<dl class=\"facts\">.*?</dl>", RegexOptions.Singleline)]
+    private static partial Regex FactsInPage();
 
     private static Uri AddressOf(ElectionView replica) =>
         new(replica.Members.Single(m => m.NodeId == replica.NodeId && m.InstanceId == replica.InstanceId).Address!);

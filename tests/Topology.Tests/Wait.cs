@@ -4,6 +4,9 @@ namespace AspireElection.Topology.Tests;
 
 internal static class Wait
 {
+    /// <summary>The timeout for a step that starts processes. A topology needs 15 s on two idle cores and many times that on busy ones.</summary>
+    public static readonly TimeSpan Startup = TimeSpan.FromMinutes(3);
+
     /// <summary>Asks until there is an answer; the message of the failure is the last reason.</summary>
     public static async Task<T> UntilAsync<T>(string what, TimeSpan limit, Func<Task<(T? Answer, string Reason)>> ask)
         where T : class

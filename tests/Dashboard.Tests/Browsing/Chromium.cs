@@ -23,7 +23,7 @@ internal sealed class Chromium : IAsyncDisposable
                 ExecutablePath = executable,
                 // Containers make /dev/shm tiny, and root has no sandbox. Times are the browser's own: nothing asks the network.
                 Args = ["--disable-dev-shm-usage", "--no-sandbox", "--disable-background-networking"],
-                Timeout = 60_000,
+                Timeout = (float)Wait.Startup.TotalMilliseconds,
             }));
         }
         catch

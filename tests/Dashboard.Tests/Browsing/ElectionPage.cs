@@ -27,6 +27,9 @@ internal sealed class ElectionPage : IAsyncDisposable
         {
             // A page that is left ends its stream: the browser counts that among the failures.
             if (request is { ResourceType: "eventsource", Failure: "net::ERR_ABORTED" }) return;
+            // Chromium (not its headless shell) requests the icon after the load event, and a reload cancels that request.
+            // A missing icon is still reported, as an error response.
+            if (request.Failure == "net::ERR_ABORTED" && request.Url.EndsWith(".svg", StringComparison.Ordinal)) return;
             problems.Enqueue($"request failed: {request.Method} {request.Url}: {request.Failure}");
         };
         page.Response += (_, response) =>

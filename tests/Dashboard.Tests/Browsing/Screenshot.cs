@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace AspireElection.Dashboard.Tests.Browsing;
 
-/// <summary>Pictures for the documents, written only on request: <c>WRITE_SCREENSHOTS=docs/images ./test --only Dashboard.Tests</c>; a palette of 64 colours is enough for each.</summary>
+/// <summary>Pictures for the documents, written only on request: <c>WRITE_SCREENSHOTS=docs/images ./test all --only Dashboard.Tests</c>; a palette of 64 colours is enough for each.</summary>
 internal static class Screenshot
 {
     private static string? Folder => Environment.GetEnvironmentVariable("WRITE_SCREENSHOTS");
