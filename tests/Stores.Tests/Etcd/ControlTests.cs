@@ -13,13 +13,13 @@ public sealed class ControlTests(EtcdServer server) : EtcdTests(server)
         await using var foreign = Foreign("their-node");
         await Until(() => foreign.Output.Count == 2, "etcdctl leads");
         var store = Store();
-        var waiting = Campaign(store, Stand("node-1", TimeSpan.FromSeconds(2)));
+        var waiting = Campaign(store, Stand("node-1", TestLeases.ForDirectCalls));
         await UntilInLine(2);
         var seen = await SightedAsync(store, s => s.Leader is not null);
         Assert.Equal("their-node", seen.Leader!.NodeId);
         Assert.Null(seen.Leader.Address);
         Assert.Empty(seen.Leader.Incarnation);
-        await Task.Delay(TimeSpan.FromSeconds(3));
+        await Task.Delay(TestLeases.ForDirectCalls * 1.1);
         Assert.False(waiting.IsCompleted, "the seat was taken from etcdctl");
 
         var resigned = BootClock.Instance.GetTimestamp();
@@ -58,7 +58,7 @@ public sealed class ControlTests(EtcdServer server) : EtcdTests(server)
         await using var foreign = Foreign("host-7:foreign");
         await Until(() => foreign.Output.Count == 2, "etcdctl leads");
         await using var worker = await WorkerInProcess.StartAsync(
-            $"--store etcd --node-id n1 --lease-duration 2s --lock-name {Election}", $"ConnectionStrings__etcd={Server.ConnectionString}");
+            $"--store etcd --node-id n1 --lease-duration {TestLeases.Short.TotalSeconds}s --lock-name {Election}", $"ConnectionStrings__etcd={Server.ConnectionString}");
         await Wait.UntilAsync(
             async () => (await worker.GetAsync("/")).Text == "I am a follower and the leader is host-7:foreign", "the page names the foreign leader");
         var leader = (await worker.JsonAsync("/election"))[0].GetProperty("leader");

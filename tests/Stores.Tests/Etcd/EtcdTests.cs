@@ -12,7 +12,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 /// <summary>Tests on one server that is theirs alone.</summary>
 public abstract class EtcdTests(EtcdServer server) : StoreFacts, IClassFixture<EtcdServer>
 {
-    /// <summary>Followed by the half second in which etcd looks for leases that are over, and by what a busy machine takes.</summary>
+    /// <summary>How late a lease may expire on an idle machine: etcd checks for expired leases twice a second.</summary>
     protected static readonly TimeSpan Lateness = TimeSpan.FromSeconds(1);
 
     private EtcdCalls? _admin;

@@ -7,6 +7,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : EtcdTests(server)
 {
     [Fact]
+    [FullTier]
     public async Task An_idle_follower_sends_three_requests_a_lease_at_most_its_presence_included()
     {
         const int Leases = 6;
@@ -51,6 +52,7 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
         }
 
         // A look for each, and one watch.
+        await Until(() => proxy.Asked.Count >= 6, "the watch is open");
         Assert.Equal(6, proxy.Asked.Count);
         foreach (var observer in watching)
         {

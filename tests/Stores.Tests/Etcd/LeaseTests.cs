@@ -9,11 +9,14 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task A_lease_is_rounded_up_to_whole_seconds()
     {
-        var store = Store();
-        var silent = await Acquire(store, Stand("node-1", TimeSpan.FromMilliseconds(1200)));
-        Assert.Equal(2, (await LookAsync()).Term!.Seconds);
-        var next = await Acquire(Store(), Stand("node-2", TimeSpan.FromMilliseconds(1200)));
-        Assert.InRange(Between(silent.AnchoredAt, next.AnchoredAt).TotalSeconds, 2, 2 + Lateness.TotalSeconds * 1.5);
+        var rounded = TestLeases.ForDirectCalls;
+        var lease = rounded - TimeSpan.FromMilliseconds(800);
+        var silent = await Acquire(Store(), Stand("node-1", lease));
+        Assert.Equal(rounded.TotalSeconds, (await LookAsync()).Term!.Seconds);
+        var next = await Acquire(Store(), Stand("node-2", lease));
+        var lasted = Between(silent.AnchoredAt, next.AnchoredAt);
+        Assert.True(lasted >= rounded, $"The lease expired after {lasted}.");
+        TimingBounds.AssertAtMost(rounded + Lateness * 1.5, lasted, "The expiry of the lease");
     }
 
     [Fact]
@@ -21,13 +24,20 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     {
         await using var usual = EtcdServer.WithUsualTimes();
         await usual.StartAsync();
-        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => Acquire(Store(usual.ConnectionString), Stand("node-1", TimeSpan.FromSeconds(1))));
+        var store = Store(usual.ConnectionString);
+        StoreUnavailableException refused = null!;
+        // With this lease duration a request times out after 333 ms, and a timeout is not the server's response.
+        await Until(
+            async () =>
+            {
+                refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1", TimeSpan.FromSeconds(1))));
+                return refused.LeaseIsTooShort;
+            },
+            "the server refuses the lease duration");
         Assert.Equal(
             $"etcd 127.0.0.1:{usual.Port} grants no lease below 2 s, and the lease duration is 1 s; raise that to at least 2 s, or lower its --election-timeout",
             refused.Message);
-        Assert.True(refused.LeaseIsTooShort);
-        await Acquire(Store(usual.ConnectionString), Stand("node-1", TimeSpan.FromMilliseconds(1500)));
+        await AcquireOnceBack(store, () => Stand("node-1", TimeSpan.FromMilliseconds(1500)), "did not answer");
     }
 
     [Fact]
@@ -39,7 +49,9 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
         await Task.Delay(TimeSpan.FromMilliseconds(300));
         var revoked = BootClock.Instance.GetTimestamp();
         await EtcdFacts.RevokeAsync(Admin, (await LookAsync()).Term!.Lease);
-        Assert.InRange(Between(revoked, await doubted.Task.WaitAsync(Bound)).TotalMilliseconds, 0, 500);
+        var notified = await doubted.Task.WaitAsync(Bound);
+        Assert.True(notified >= revoked, "The leader was notified before its lease was revoked.");
+        TimingBounds.AssertAtMost(TimeSpan.FromMilliseconds(500), Between(revoked, notified), "Notifying the leader");
         Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), Ending));
     }
 
@@ -66,7 +78,7 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task Who_is_next_after_a_deleted_key_waits_while_its_holder_may_trust()
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.ForDirectCalls;
         var store = Store();
         var silent = await Acquire(store, Stand("node-1", lease));
         var next = Campaign(Store(), Stand("node-2", lease));

@@ -11,8 +11,10 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
     public async Task A_release_wakes_the_next_in_line_and_nobody_else()
     {
         const int Waiters = 6;
+        // No keep-alive may fall due while requests are counted.
+        var lease = TimeSpan.FromMinutes(5);
         var leading = Store();
-        var held = await Acquire(leading, Stand("leader"));
+        var held = await Acquire(leading, Stand("leader", lease));
         var proxies = new List<GrpcProxy>();
         try
         {
@@ -20,7 +22,7 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
             for (var i = 0; i < Waiters; i++)
             {
                 proxies.Add(await GrpcProxy.StartAsync(Server.ConnectionString));
-                waiting.Add(Campaign(Store(proxies[i].Address), Stand($"node-{i}")));
+                waiting.Add(Campaign(Store(proxies[i].Address), Stand($"node-{i}", lease)));
                 await UntilInLine(i + 2);
             }
 
@@ -63,7 +65,7 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task A_dead_better_one_costs_its_lease_at_most()
     {
-        var lease = TimeSpan.FromSeconds(1);
+        var lease = TestLeases.ForDirectCalls;
         var store = Store();
         var held = await Acquire(store, Stand("leader"));
         var worse = Campaign(store, Stand("worse", lease));
@@ -72,7 +74,7 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
         var (dead, _) = await Admin.GrantAsync(lease, default);
         await EtcdFacts.PutAsync(Admin, EtcdKeys.Place(Election, dead), Place.ValueOf(Stand("dead", priority: 9)), dead);
         await store.ReleaseAsync(held.Term, Ending);
-        await worse.WaitAsync(lease + Lateness * 2);
+        await worse.WaitAsync(TimingBounds.Limit(lease + Lateness * 2));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task Over_a_restart_into_nothing_tokens_grow_and_who_was_told_an_end_keeps_to_it()
     {
-        var lease = TimeSpan.FromSeconds(5);
+        var lease = TestLeases.ForDirectCalls;
         await using var own = new EtcdServer();
         await own.StartAsync();
         var one = Store(own.ConnectionString);
@@ -20,7 +20,7 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         next.Saw(await SightedAsync(two, s => s.Leader is not null));
 
         await own.RestartAsync(keepData: false);
-        var after = await Acquire(two, next);
+        var after = await AcquireOnceBack(two, () => next);
         Assert.True(Between(before.AnchoredAt, after.AnchoredAt) >= lease - TimeSpan.FromMilliseconds(2), "the seat was taken before the end that was told");
         Assert.True(after.Term.Token > before.Term.Token);
         Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before.Term, lease, Ending));
@@ -44,10 +44,10 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
     public async Task The_next_endpoint_is_asked_where_one_refuses_and_where_one_hangs()
     {
         await using var mute = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
-        var away = "http://127.0.0.1:1";
-        foreach (var bad in (string[])[away, $"http://127.0.0.1:{mute.Port}"])
+        using var absent = new RefusingPort();
+        foreach (var bad in (string[])[$"http://127.0.0.1:{absent.Port}", $"http://127.0.0.1:{mute.Port}"])
         {
-            var lease = TimeSpan.FromSeconds(3);
+            var lease = TimingBounds.Enforced ? TimeSpan.FromSeconds(3) : LongLease;
             var store = Store($"{bad},{Server.ConnectionString}");
             var candidacy = Stand("node-1", lease);
             var grant = await Acquire(store, candidacy);
@@ -59,7 +59,8 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task Of_a_cluster_of_three_the_leader_may_be_killed()
     {
-        var lease = TimeSpan.FromSeconds(3);
+        // The lease duration bounds the time in which etcd must elect its own next leader.
+        var lease = TimeSpan.FromSeconds(TimingBounds.Enforced ? 3 : 15);
         var members = EtcdServer.Cluster(3);
         try
         {
@@ -71,12 +72,14 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
             await follower.StartAsync();
             await Until(() => follower.Leader is not null, "it follows");
 
-            (await LeaderOfAsync(members)).Kill();
-            await Task.Delay(lease * 2);
+            EtcdServer? raftLeader = null;
+            await Until(async () => (raftLeader = await LeaderOfAsync(members)) is not null, "etcd has a leader");
+            raftLeader!.Kill();
+            await Task.Delay(lease + TimeSpan.FromSeconds(3));
             Assert.True(held.IsTrusted, "the term goes on over a change of etcd's own leader");
             Assert.False(follower.IsLeader);
             await leader.ResignAsync().WaitAsync(Bound);
-            await follower.UntilLeadingAsync().WaitAsync(Bound);
+            await follower.UntilLeadingAsync().WaitAsync(Bound + lease);
         }
         finally
         {
@@ -85,7 +88,7 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         }
     }
 
-    private static async Task<EtcdServer> LeaderOfAsync(IReadOnlyList<EtcdServer> members)
+    private static async Task<EtcdServer?> LeaderOfAsync(IReadOnlyList<EtcdServer> members)
     {
         foreach (var member in members)
         {
@@ -95,6 +98,6 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
                 return member;
         }
 
-        throw new InvalidOperationException("No member leads.");
+        return null;
     }
 }

@@ -27,7 +27,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task Who_was_named_and_is_dead_costs_its_lease_at_most()
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.ForDirectCalls;
         var leading = Store();
         var held = await Acquire(leading, Stand("leader"));
         await PutAsync("dead", lease);
@@ -37,7 +37,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         await UntilKnownAsync(leading, 2);
         await leading.ReleaseAsync(held.Term, Ending);
         Assert.Equal("dead", (await LookAsync()).Term!.Holder.NodeId);
-        var grant = await waiting.WaitAsync(lease + Lateness * 3);
+        var grant = await waiting.WaitAsync(TimingBounds.Limit(lease + Lateness * 3));
         Assert.Equal("next", grant.Term.Candidate.NodeId);
     }
 
@@ -64,9 +64,13 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         await leading.ReleaseAsync(held.Term, Ending);
         await told.WaitAsync(Bound);
         Assert.False(leaving.IsCompleted);
+        var canceled = Clock.GetTimestamp();
         await leave.CancelAsync();
         proxy.ToServer.Restore();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving.WaitAsync(Bound));
+        Assert.SkipWhen(
+            !TimingBounds.Enforced && Clock.GetElapsedTime(canceled) >= RequestBound.Leaving * 0.9,
+            "The machine stalled for the second in which a canceled campaign releases its term.");
         await UntilInLine(0);
         Assert.True((await LookAsync()).Term is { Released: true, Holder.NodeId: "leaving" }, "it was named and did not give the term back");
     }

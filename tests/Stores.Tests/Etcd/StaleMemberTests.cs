@@ -7,8 +7,6 @@ namespace AspireElection.Stores.Tests.Etcd;
 /// <summary>A member that hangs, and later does or says what is of the past.</summary>
 public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
 {
-    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(6);
-
     [Fact]
     public async Task A_lease_is_not_kept_at_a_member_that_does_not_answer_a_read()
     {
@@ -20,13 +18,13 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
                 return null;
             if (method != "LeaseKeepAlive")
                 await Task.Delay(Timeout.Infinite, Ending);
-            return new LeaseKeepAliveResponse { ID = 1, TTL = 6 };
+            return new LeaseKeepAliveResponse { ID = 1, TTL = (long)LongLease.TotalSeconds };
         });
         await using var sound = await GrpcProxy.StartAsync(Server.ConnectionString);
         var store = Store($"{stale.Address},{sound.Address}");
-        var grant = await Acquire(store, Stand("node-1", s_lease));
+        var grant = await Acquire(store, Stand("node-1"));
         Volatile.Write(ref stuck, true);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, s_lease, Ending));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, Ending));
         Assert.Equal(1, sound.Count("LeaseKeepAlive"));
     }
 
@@ -36,9 +34,9 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
         await using var learner = await GrpcProxy.StartAsync(
             Server.ConnectionString, (_, _) => throw new RpcException(new Status(StatusCode.FailedPrecondition, "in other words each version")));
         var store = Store($"{learner.Address},{Server.ConnectionString}");
-        var grant = await Acquire(store, Stand("node-1", s_lease));
+        var grant = await Acquire(store, Stand("node-1"));
         var asked = learner.Asked.Count;
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, s_lease, Ending));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, Ending));
         Assert.Equal(asked, learner.Asked.Count);
     }
 

@@ -26,7 +26,11 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_server_that_is_away() => await IsToldAsync("http://127.0.0.1:1", "is not reachable (ConnectionRefused); start it, or correct its address");
+    public async Task A_server_that_is_away()
+    {
+        using var absent = new RefusingPort();
+        await IsToldAsync($"http://127.0.0.1:{absent.Port}", "is not reachable (ConnectionRefused); start it, or correct its address");
+    }
 
     [Fact]
     public async Task A_server_without_its_gateway_is_as_good()
@@ -40,7 +44,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     public async Task A_server_that_says_nothing()
     {
         await using var mute = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
-        await IsToldAsync($"http://127.0.0.1:{mute.Port}", "did not answer within 2000 ms; look whether it is overloaded, stopped or cut off");
+        await IsToldAsync($"http://127.0.0.1:{mute.Port}", "did not answer within 5000 ms; look whether it is overloaded, stopped or cut off");
     }
 
     [Fact]
@@ -146,7 +150,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     private async Task IsToldAsync(string connectionString, string what)
     {
         var options = EtcdOptions.Parse(connectionString);
-        var trouble = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(Store(connectionString), Stand("node-1", TimeSpan.FromSeconds(6))));
+        var trouble = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(Store(connectionString), Stand("node-1")));
         Assert.StartsWith($"etcd {options} ", trouble.Message, StringComparison.Ordinal);
         Assert.Contains(what, trouble.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', trouble.Message);

@@ -26,7 +26,7 @@ internal sealed class ForeignElector : IAsyncDisposable
         {
             LeaseDuration = duration,
             RenewDeadline = duration * 0.6,
-            RetryPeriod = duration / 10,
+            RetryPeriod = TimeSpan.FromMilliseconds(Math.Min(200, duration.TotalMilliseconds / 10)),
         });
         _elector.OnStartedLeading += () => Tell(true);
         _elector.OnStoppedLeading += () => Tell(false);

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 /// <summary>An election is the same one for the elector of KubernetesClient, whichever leads first.</summary>
 public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFacts(server)
 {
-    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_lease = TestLeases.Short;
 
     [Fact]
     public async Task A_foreign_leader_is_respected_and_shown_and_followed_after_its_lease()
@@ -24,12 +24,15 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
 
         var stopped = BootClock.Instance.GetTimestamp();
         await foreign.DisposeAsync();
+        var renewed = (await LeaseAsync())!.Spec.RenewTime!.Value.ToUniversalTime();
         await ours.UntilLeadingAsync().WaitAsync(Bound);
-        Assert.InRange(BootClock.Instance.GetElapsedTime(stopped), s_lease * 0.85, s_lease + TimeSpan.FromSeconds(1));
+        Assert.True(DateTime.UtcNow - renewed >= s_lease, "The lease was acquired before the foreign leader's last renewal expired.");
+        if (TimingBounds.Enforced)
+            Assert.InRange(BootClock.Instance.GetElapsedTime(stopped), s_lease * 0.85, s_lease + TimeSpan.FromSeconds(1));
         Assert.True(ours.Leader!.Term > seen, "the token is above what the foreign leader was shown with");
         var lease = await LeaseAsync();
         Assert.Equal(1, lease!.Spec.LeaseTransitions);
-        Assert.Equal(2, lease.Spec.LeaseDurationSeconds);
+        Assert.Equal((int)s_lease.TotalSeconds, lease.Spec.LeaseDurationSeconds);
         Assert.StartsWith("our-node_", lease.Spec.HolderIdentity);
     }
 
@@ -48,8 +51,8 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
         var released = BootClock.Instance.GetTimestamp();
         await ours.StopAsync();
         await Until(() => foreign.Leads, "the foreign elector leads");
-        // It looks ten times a lease, and need not wait for the end of ours.
-        Assert.InRange(BootClock.Instance.GetElapsedTime(released), TimeSpan.Zero, s_lease * 0.75);
+        // The foreign elector polls five times a second, and does not wait for a released lease to expire.
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1.5), BootClock.Instance.GetElapsedTime(released), "The handover to the foreign elector");
     }
 
     [Fact]
@@ -68,7 +71,7 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
         for (var round = 0; round < 3; round++)
         {
             await using var theirs = Foreign($"theirs-{round}", Changed);
-            var options = new ElectionOptions { NodeId = $"ours-{round}", LeaseDuration = TimeSpan.FromSeconds(1) };
+            var options = new ElectionOptions { NodeId = $"ours-{round}", LeaseDuration = s_lease };
             options.WhileLeading.Add(async leadership =>
             {
                 Changed(true);

@@ -7,6 +7,7 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output) : KubernetesFacts(server)
 {
     [Fact]
+    [FullTier]
     public async Task An_idle_follower_sends_one_request_a_lease_and_a_leader_one_a_renewal()
     {
         var lease = TimeSpan.FromSeconds(2);
@@ -39,7 +40,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
     [Fact]
     public async Task A_leader_that_sends_no_heartbeats_is_there_for_the_others_and_hears_of_them()
     {
-        var lease = TimeSpan.FromSeconds(3);
+        var lease = TestLeases.Short;
         await using var leader = Candidate("leader", lease);
         await leader.StartAsync();
         await leader.UntilLeadingAsync().WaitAsync(Bound);
@@ -63,6 +64,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
     }
 
     [Fact]
+    [FullTier]
     public async Task The_next_in_line_is_granted_the_seat_within_50_ms_of_its_release()
     {
         var (one, two) = (Store(), Store());

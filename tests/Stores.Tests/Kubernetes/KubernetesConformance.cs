@@ -6,8 +6,7 @@ using k8s;
 namespace AspireElection.Stores.Tests.Kubernetes;
 
 /// <summary>The conformance suite on a real API server. All that an election leaves there is its Leases: without them it has lost its data.</summary>
-[Collection(SharedKubernetes.Name)]
-public sealed class KubernetesConformance(KubernetesServer server) : StoreConformance<KubernetesStore>
+public sealed class KubernetesConformance(KubernetesServer server) : StoreConformance<KubernetesStore>, IClassFixture<KubernetesServer>
 {
     private string _space = "";
 

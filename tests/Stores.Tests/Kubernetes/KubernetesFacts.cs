@@ -25,7 +25,7 @@ public abstract class KubernetesFacts(KubernetesServer server) : StoreFacts("nig
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        Client.Dispose();
+        Client?.Dispose();
     }
 
     protected KubernetesStore Store(int? port = null) => Keep(Server.Store(Space, port));

@@ -118,11 +118,11 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
     [Fact]
     public async Task A_holder_taken_out_by_hand_keeps_the_seat_for_its_lease()
     {
-        var held = await Store().AcquireAsync(Stand("node-1", TimeSpan.FromSeconds(1)), default).AsTask().WaitAsync(Bound);
+        var held = await Store().AcquireAsync(Stand("node-1", TestLeases.ForDirectCalls), default).AsTask().WaitAsync(Bound);
         var patch = new V1Patch("""{"spec":{"holderIdentity":""}}""", V1Patch.PatchType.MergePatch);
         await Client.CoordinationV1.PatchNamespacedLeaseAsync(patch, Election, Space);
         var next = await Acquire(Store(), Stand("node-2"));
-        Assert.True(next.AnchoredAt >= held.AnchoredAt + TimeSpan.FromSeconds(1).ToTicksOf(BootClock.Instance));
+        Assert.True(next.AnchoredAt >= held.AnchoredAt + TestLeases.ForDirectCalls.ToTicksOf(BootClock.Instance));
     }
 
     [Fact]

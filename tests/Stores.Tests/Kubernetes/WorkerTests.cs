@@ -7,11 +7,17 @@ using k8s.Models;
 namespace AspireElection.Stores.Tests.Kubernetes;
 
 /// <summary>Workers with exactly the rights that <c>deploy/kubernetes/role.yaml</c> grants, and one without them.</summary>
-public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(server), IDisposable
+public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(server)
 {
+    private static readonly TimeSpan s_startup = TimeSpan.FromMinutes(1);
+
     private readonly string _folder = Directory.CreateTempSubdirectory("election-kubeconfig-").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
 
     [Fact]
     public async Task The_rights_of_the_role_are_enough()
@@ -20,6 +26,16 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
         var (role, binding) = (objects.OfType<V1Role>().Single(), objects.OfType<V1RoleBinding>().Single());
         Assert.Equal((role.Kind, role.Metadata.Name), (binding.RoleRef.Kind, binding.RoleRef.Name));
         await GrantAsync(role);
+        // The server's authorizer learns of a new role asynchronously, and a worker without permissions exits at startup.
+        var review = new V1SubjectAccessReview
+        {
+            Spec = new V1SubjectAccessReviewSpec
+            {
+                User = "worker",
+                ResourceAttributes = new V1ResourceAttributes { Group = "coordination.k8s.io", Resource = "leases", Verb = "list", NamespaceProperty = Space },
+            },
+        };
+        await Until(async () => (await Client.AuthorizationV1.CreateSubjectAccessReviewAsync(review)).Status.Allowed, "the role is in effect");
 
         await using var first = await WorkerInProcess.StartAsync(Flags("n1"));
         await first.LeadsAsync();
@@ -34,9 +50,9 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     public async Task A_leader_of_this_machine_that_is_killed_is_replaced_before_its_lease_ends()
     {
         await using var first = new WorkerProcess(Flags("n1", "admin", "60s"));
-        await Until(() => first.BecameLeader, "the first leads");
+        await Wait.UntilAsync(() => first.BecameLeader, "the first leads", within: s_startup);
         await using var second = new WorkerProcess(Flags("n2", "admin", "60s"));
-        await Until(() => second.Output.Any(l => l.Contains("NEW LEADER n1", StringComparison.Ordinal)), "the second follows");
+        await Wait.UntilAsync(() => second.Output.Any(l => l.Contains("NEW LEADER n1", StringComparison.Ordinal)), "the second follows", within: s_startup);
         Signal.Send(first.Id, Signal.Kill);
         await Until(() => second.BecameLeader, "the second leads");
     }
@@ -50,6 +66,6 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
         Assert.EndsWith("; grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes/role.yaml", worker.Errors[^1]);
     }
 
-    private string Flags(string node, string token = "worker", string lease = "3s") =>
+    private string Flags(string node, string token = "worker", string lease = "6s") =>
         $"--store kubernetes --kubeconfig {KubernetesServer.Kubeconfig(_folder, Server.Port, token)} --namespace {Space} --node-id {node} --lease-duration {lease}";
 }

@@ -23,8 +23,11 @@ public sealed class ErrorTests(PostgresServer server) : PostgresFacts(server)
         Assert.Contains("database 'absent'", await RefusalOf(s => s.Database = "absent"), StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_server_that_does_not_run_is_named() =>
-        Assert.Contains("127.0.0.1:1,", await RefusalOf(s => (s.Host, s.Port) = ("127.0.0.1", 1)), StringComparison.Ordinal);
+    public async Task A_server_that_does_not_run_is_named()
+    {
+        using var absent = new RefusingPort();
+        Assert.Contains($"127.0.0.1:{absent.Port},", await RefusalOf(s => (s.Host, s.Port) = ("127.0.0.1", absent.Port)), StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task A_data_source_that_hides_its_password_is_enough()

@@ -45,7 +45,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     [Fact]
     public async Task A_silent_predecessor_does_not_hang_the_next_leader()
     {
-        var lease = TimeSpan.FromMilliseconds(500);
+        var lease = TestLeases.Short;
         await CommitAsync(TermOf("node-0", 4));
         var frozen = await BeginAsync(TermOf("node-1", 5), lease);
         await CommitAsync(TermOf("node-2", 6), lease);
@@ -57,16 +57,17 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     [Fact]
     public async Task A_predecessor_whose_statement_runs_on_is_waited_for_no_longer_than_promised()
     {
-        var lease = TimeSpan.FromMilliseconds(300);
+        var lease = TimeSpan.FromSeconds(2);
         await CommitAsync(TermOf("node-0", 4));
-        await using var running = await BeginAsync(TermOf("node-1", 5), lease);
+        await using var running = await BeginAsync(TermOf("node-1", 5));
         await using var sleep = new NpgsqlCommand("SELECT pg_sleep(60)", running.Connection);
         using var ending = new CancellationTokenSource();
         var work = sleep.ExecuteNonQueryAsync(ending.Token);
         var before = Clock.GetTimestamp();
         var refused = await Assert.ThrowsAsync<PostgresException>(() => BeginAsync(TermOf("node-2", 6), lease));
         Assert.Equal(PostgresErrorCodes.LockNotAvailable, refused.SqlState);
-        Assert.InRange(Since(before), lease * 2, TimeSpan.FromSeconds(8));
+        Assert.True(Since(before) >= lease * 2, "The successor waited for less than two lease durations.");
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(8), Since(before), "The wait for the predecessor");
         await ending.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => work);
     }
@@ -94,10 +95,10 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         var settings = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { NoResetOnClose = true, MaxPoolSize = 1 };
         await using var source = NpgsqlDataSource.Create(settings.ConnectionString);
         const string Show = "SELECT current_setting('idle_in_transaction_session_timeout') || ' ' || current_setting('lock_timeout')";
-        await using (var fenced = await PostgresFencedTransaction.BeginAsync(source, TermOf("node-1", 5), TimeSpan.FromSeconds(2)))
+        await using (var fenced = await PostgresFencedTransaction.BeginAsync(source, TermOf("node-1", 5), TimeSpan.FromSeconds(20)))
         {
             await using var inside = new NpgsqlCommand(Show, fenced.Connection);
-            Assert.Equal("2s 5s", await inside.ExecuteScalarAsync());
+            Assert.Equal("20s 41s", await inside.ExecuteScalarAsync());
             await fenced.CommitAsync();
         }
 

@@ -54,6 +54,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
+    [FullTier]
     public async Task A_wait_that_took_too_long_begins_anew_in_the_same_session()
     {
         const string Waiting = "SELECT pid FROM pg_stat_activity WHERE application_name = 'AspireElection 0 follower' AND wait_event = 'advisory'";
@@ -102,7 +103,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         var freed = Clock.GetTimestamp();
         await TerminateHolderAsync();
         await waiting;
-        Assert.True(Since(freed) < TimeSpan.FromSeconds(5), $"granted after {Since(freed).TotalSeconds:0.0} s");
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(freed), "The failover");
     }
 
     private async Task SayAsync(PostgresStore store, Candidacy standing) =>

@@ -13,17 +13,17 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     public async Task Dead_waiters_leave_the_line_and_frozen_ones_cost_a_grace_each_and_not_a_lease()
     {
         var store = NewStore();
-        var leader = await Acquire(store, Stand("leader"));
+        var leader = await Acquire(store, Stand("leader", Lease * 2));
         await using var one = Worker("frozen-1");
         await using var two = Worker("frozen-2");
         await using var three = Worker("dead");
-        await UntilWaiting(3);
+        await Wait.UntilAsync(async () => await CountWaitingAsync() == 3, "the workers start and wait in the queue", within: Lease);
 
         // Within the time of a check of the connection, far below that after which a waiter queues again.
         var killed = Clock.GetTimestamp();
         Signal.Send(three.Id, Signal.Kill);
         await UntilWaiting(2);
-        Assert.True(Since(killed) < TimeSpan.FromSeconds(6), $"it was in line for {Since(killed).TotalSeconds:0.0} s after its death");
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(6), Since(killed), "Removing the killed candidate from the queue");
 
         Signal.Send(one.Id, Signal.Stop);
         Signal.Send(two.Id, Signal.Stop);
@@ -33,7 +33,8 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
         var next = await waiting;
         Assert.Equal("now-alive", next.Term.Candidate.NodeId);
-        Assert.InRange(Since(released).TotalMilliseconds, 190, 5000);
+        Assert.True(Since(released) >= TimeSpan.FromMilliseconds(190), "The frozen candidates were not given their turns.");
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(released), "The handover past two frozen candidates");
 
         // Who missed its turn stands again, and is granted the next.
         Signal.Send(one.Id, Signal.Continue);

@@ -17,6 +17,26 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
     private string InLine => $"SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND (classid::bigint << 32 | objid::bigint) = {Key}";
 
     [Fact]
+    public async Task A_candidate_succeeds_an_old_leader_and_excludes_an_old_follower_until_it_resigns()
+    {
+        var (leader, store) = (await OldLeaderAsync(), NewStore());
+        var campaign = AcquireOnceBack(store, () => Stand("new"));
+        await Until(async () => await AskAsync<long>(InLine) == 1, "the candidate waits");
+        Assert.False(campaign.IsCompleted);
+        await leader.RunAsync([new(Resign)], Ending);
+        var grant = await campaign;
+
+        var follower = (await OpenAsync()).RunAsync([new($"SELECT pg_advisory_lock({Key})")], Ending);
+        await Until(async () => await AskAsync<long>(InLine) == 1, "the old follower waits");
+        Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant));
+        Assert.False(follower.IsCompleted);
+
+        await store.ReleaseAsync(grant.Term, Ending);
+        await follower.WaitAsync(Bound);
+    }
+
+    [Fact]
+    [FullTier]
     public async Task It_has_its_turn_and_keeps_the_old_follower_out_until_it_resigns()
     {
         var (leader, store) = (await OldLeaderAsync(), NewStore());

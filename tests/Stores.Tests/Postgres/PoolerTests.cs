@@ -38,7 +38,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     public async Task A_declared_one_in_session_mode_serves_a_seat_and_its_line()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.Short;
         var (one, two) = (NewStore(pooler.ConnectionString, true), NewStore(pooler.ConnectionString, true));
         var grant = await Acquire(one, Stand("node-1", lease));
         var waiting = Acquire(two, Stand("node-2", lease));
@@ -55,7 +55,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     public async Task Behind_one_in_session_mode_the_server_ends_a_silent_leader_all_the_same()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
-        var lease = TimeSpan.FromMilliseconds(600);
+        var lease = TestLeases.Short;
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var store = NewStore(pooler.ConnectionString, true);
         var grant = await Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));

@@ -5,8 +5,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-[Collection(SharedPostgres.Name)]
-public sealed class PostgresConformance(PostgresServer server) : StoreConformance<PostgresStore>
+public sealed class PostgresConformance(PostgresServer server) : StoreConformance<PostgresStore>, IClassFixture<PostgresServer>
 {
     private readonly NpgsqlDataSource _source = NpgsqlDataSource.Create(server.ConnectionString);
 

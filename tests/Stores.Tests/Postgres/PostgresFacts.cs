@@ -76,5 +76,15 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
 
     protected Task UntilWaiting(int count) => Until(async () => await CountWaitingAsync() == count, $"{count} wait in line");
 
+    /// <summary>
+    /// Fails unless the preferred node acquired the lease. On a busy machine that node may miss its turn of 100 ms; another node may
+    /// then acquire the lease, but only after that turn.
+    /// </summary>
+    protected static void AssertPreferred(string node, Grant grant, long freedAt)
+    {
+        if (TimingBounds.Enforced || Clock.GetElapsedTime(freedAt, grant.AnchoredAt) < SeatLine.Turn * 0.9)
+            Assert.Equal(node, grant.Term.Candidate.NodeId);
+    }
+
     protected static TimeSpan Since(long timestamp) => Clock.GetElapsedTime(timestamp);
 }

@@ -1,4 +1,3 @@
-using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Postgres;
@@ -8,10 +7,8 @@ namespace AspireElection.Stores.Tests.Postgres;
 /// waited out, because its leader may still trust in it. After a crash or a promotion so is one that was released: the term
 /// after it may be lost.
 /// </summary>
-public sealed class RecoveryTests : HarmedServerFacts
+public sealed class RecoveryTests : RecoveryFacts
 {
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(3);
-
     private int _stopped;
 
     public override async ValueTask DisposeAsync()
@@ -22,36 +19,20 @@ public sealed class RecoveryTests : HarmedServerFacts
     }
 
     [Theory]
-    [InlineData(true, false)]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, true)]
-    public async Task After_a_restart_only_an_unreleased_term_is_waited_out_and_after_a_crash_any(bool released, bool killed)
-    {
-        var immediately = released && !killed;
-        // Far above what a recovery takes where nothing may be waited for.
-        var lease = immediately ? TimeSpan.FromSeconds(25) : Short;
-        var (one, before) = await LeadAsync(lease, released);
-        var broken = Clock.GetTimestamp();
-        if (killed)
-            Server.Kill();
-        await Server.RestartAsync(keepData: true);
-        await FollowAsync(Server.ConnectionString, before, broken, lease, immediately);
-        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, lease, CancellationToken.None).AsTask().WaitAsync(Bound));
-    }
-
-    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task After_the_crash_of_a_backend_a_term_is_waited_out(bool released)
     {
-        var (one, before) = await LeadAsync(Short, released);
+        var (one, before) = await LeadAsync(Lease, released);
         var start = await Server.QueryAsync("SELECT pg_postmaster_start_time()");
         var broken = Clock.GetTimestamp();
-        Signal.Send(await PidOfAsync("checkpointer"), Signal.Kill);
-        await FollowAsync(Server.ConnectionString, before, broken, Short, immediately: false);
+        var checkpointer = await PidOfAsync("checkpointer");
+        Signal.Send(checkpointer, Signal.Kill);
+        // Until the postmaster notices the crash, the server runs on and may grant a released lease immediately.
+        await Until(() => IsReplacedAsync(checkpointer), "the server has recovered");
+        await FollowAsync(Server.ConnectionString, before, broken, Lease, immediately: false);
         Assert.Equal(start, await Server.QueryAsync("SELECT pg_postmaster_start_time()"));
-        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, Short, CancellationToken.None).AsTask().WaitAsync(Bound));
+        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, Lease, CancellationToken.None).AsTask().WaitAsync(Bound));
     }
 
     [Fact]
@@ -63,19 +44,19 @@ public sealed class RecoveryTests : HarmedServerFacts
     private async Task PromoteAsync(bool released)
     {
         // With its tables, so that a standby which has the term is known by their rows.
-        await LeadAsync(Short, released: true);
+        await LeadAsync(Lease, released: true);
         var standby = Keep(await PostgresServer.StandbyOfAsync(Server));
-        var (_, before) = await LeadAsync(Short, released);
+        var (_, before) = await LeadAsync(Lease, released);
         await Until(
             async () => await standby.QueryAsync($"SELECT (released_token = token) = {released} FROM election_terms WHERE token = {before.Token}") is true,
             "the standby has the term");
         // It has been up for longer than the lease: its own start says nothing about the last term.
         await Until(
-            async () => await standby.QueryAsync($"SELECT clock_timestamp() - pg_postmaster_start_time() > interval '{Short.TotalSeconds} s'") is true,
+            async () => await standby.QueryAsync($"SELECT clock_timestamp() - pg_postmaster_start_time() > interval '{Lease.TotalSeconds} s'") is true,
             "the standby is up for a lease");
         var broken = Clock.GetTimestamp();
         Assert.Equal(true, await standby.QueryAsync("SELECT pg_promote()"));
-        await FollowAsync(standby.ConnectionString, before, broken, Short, immediately: false);
+        await FollowAsync(standby.ConnectionString, before, broken, Lease, immediately: false);
     }
 
     [Theory]
@@ -101,20 +82,20 @@ public sealed class RecoveryTests : HarmedServerFacts
     {
         if (notByDefault)
             await Server.QueryAsync("DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET synchronous_commit = off', current_database()); END $$");
-        var first = await LeadAsync(TimeSpan.FromSeconds(1), released: true);
+        var first = await LeadAsync(TimeSpan.FromMinutes(1), released: true);
         await DiskStandsStillAsync();
         var flushed = await FlushedAsync();
-        await AcquireOnceBack(NewStore(), () => new Candidacy("another", new CandidateId("node-1", "1"), TimeSpan.FromSeconds(1)));
+        await AcquireOnceBack(NewStore(), () => new Candidacy("another", new CandidateId("node-1", "1"), TimeSpan.FromMinutes(1)));
         flushed = await GrewAsync(flushed, "a first term");
-        var asLong = await LeadAsync(TimeSpan.FromSeconds(1), released: true, durable: false);
+        var asLong = await LeadAsync(TimeSpan.FromMinutes(1), released: true, durable: false);
         Assert.Equal(flushed, await FlushedAsync());
-        var longer = await LeadAsync(TimeSpan.FromSeconds(2), released: false, durable: false);
+        var longer = await LeadAsync(TimeSpan.FromMinutes(2), released: false, durable: false);
         flushed = await GrewAsync(flushed, "a longer lease");
-        Assert.Equal(RenewAnswer.Renewed, await longer.Store.RenewAsync(longer.Term, TimeSpan.FromSeconds(3), CancellationToken.None));
+        Assert.Equal(RenewAnswer.Renewed, await longer.Store.RenewAsync(longer.Term, TimeSpan.FromMinutes(3), CancellationToken.None));
         flushed = await GrewAsync(flushed, "a lease that was made longer");
         await longer.Store.ReleaseAsync(longer.Term, CancellationToken.None);
         Assert.Equal(flushed, await FlushedAsync());
-        var ahead = Stand("node-1", TimeSpan.FromSeconds(1));
+        var ahead = Stand("node-1", TimeSpan.FromMinutes(1));
         ahead.SawToken(longer.Term.Token + 1_000_000_000_000);
         await AcquireOnceBack(NewStore(), () => ahead);
         await GrewAsync(flushed, "a number that is ahead of the server's time");
@@ -135,28 +116,18 @@ public sealed class RecoveryTests : HarmedServerFacts
         return now;
     }
 
+    private async Task<bool> IsReplacedAsync(int checkpointer)
+    {
+        try
+        {
+            return await Server.QueryAsync("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'") is int current && current != checkpointer;
+        }
+        catch (Npgsql.NpgsqlException)
+        {
+            return false;
+        }
+    }
+
     private async Task<int> PidOfAsync(string process) =>
         (int)(await Server.QueryAsync($"SELECT pid FROM pg_stat_activity WHERE backend_type = '{process}'"))!;
-
-    /// <summary>A term and its release where there is one; as it comes, or on disk.</summary>
-    private async Task<(PostgresStore Store, Term Term)> LeadAsync(TimeSpan lease, bool released, bool durable = true)
-    {
-        var store = NewStore();
-        var term = (await AcquireOnceBack(store, () => Stand("node-1", lease))).Term;
-        if (released)
-            await store.ReleaseAsync(term, CancellationToken.None);
-        if (!durable)
-            return (store, term);
-        await Server.QueryAsync("CHECKPOINT");
-        await Server.QueryAsync("SELECT pg_switch_wal()");
-        return (store, term);
-    }
-
-    private async Task FollowAsync(string server, Term before, long broken, TimeSpan lease, bool immediately, CandidateId? candidate = null)
-    {
-        var next = await AcquireOnceBack(NewStore(server), () => candidate is { } own ? new Candidacy(Election, own, lease) : Stand("node-2", lease));
-        var waited = TimeSpan.FromSeconds((double)(next.AnchoredAt - broken) / Clock.TimestampFrequency);
-        Assert.True(next.Term.Token > before.Token);
-        Assert.True(immediately ? waited < lease : waited >= lease, $"taken {waited.TotalSeconds:0.000} s after the server broke off");
-    }
 }

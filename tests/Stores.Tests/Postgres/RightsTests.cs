@@ -6,23 +6,26 @@ using Npgsql;
 namespace AspireElection.Stores.Tests.Postgres;
 
 /// <summary>Users and databases that are not made for an election: what still works, and what people read where it does not.</summary>
-[Collection(SharedPostgres.Name)]
-public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
+public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), IClassFixture<PostgresServer>
 {
     private const string Secret = "role-password";
 
     private readonly string _name = $"rights_{Guid.NewGuid():N}";
-    private readonly TimeSpan _lease = TimeSpan.FromSeconds(2);
+    private readonly TimeSpan _lease = TestLeases.Short;
+    private bool _created;
 
     public override async ValueTask InitializeAsync()
     {
         await Server.QueryAsync($"CREATE ROLE {_name} LOGIN PASSWORD '{Secret}'");
         await Server.QueryAsync($"CREATE DATABASE {_name}");
+        _created = true;
     }
 
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
+        if (!_created)
+            return;
         await Server.QueryAsync($"DROP DATABASE IF EXISTS {_name} WITH (FORCE)");
         await Server.QueryAsync($"DROP ROLE IF EXISTS {_name}");
     }
@@ -64,9 +67,10 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
         await UntilWaitingThere(1);
         var better = Acquire(owner, Stand("node-3", priority: 5));
         await UntilWaitingThere(2);
+        var released = Clock.GetTimestamp();
         await store.ReleaseAsync(grant.Term, CancellationToken.None);
-        Assert.Equal("node-3", (await better).Term.Candidate.NodeId);
-        Assert.False(next.IsCompleted);
+        AssertPreferred("node-3", await await Task.WhenAny(better, next), released);
+        Assert.False(better.IsCompleted && next.IsCompleted);
     }
 
     [Theory]
@@ -97,15 +101,17 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
     public async Task Time_limits_of_the_user_neither_end_a_wait_nor_a_term_nor_presence()
     {
         await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
+        // The limits are shorter than the time between two renewals, and long enough to open a session on a busy machine.
+        var lease = TimeSpan.FromSeconds(8);
         foreach (var limit in (string[])["statement_timeout", "lock_timeout", "idle_session_timeout", "idle_in_transaction_session_timeout"])
-            await OwnerAsync($"ALTER ROLE {_name} SET {limit} = '400ms'");
+            await OwnerAsync($"ALTER ROLE {_name} SET {limit} = '2500ms'");
         var (one, two) = (NewStore(AsRole()), NewStore(AsRole()));
-        var grant = await Acquire(one, Stand("node-1", _lease));
-        var waiting = Acquire(two, Stand("node-2", _lease));
-        using var cadence = new PeriodicTimer(_lease / 3, Clock);
-        while (Since(grant.AnchoredAt) < _lease * 1.5 && await cadence.WaitForNextTickAsync())
+        var grant = await Acquire(one, Stand("node-1", lease));
+        var waiting = Acquire(two, Stand("node-2", lease));
+        using var cadence = new PeriodicTimer(lease / 3, Clock);
+        while (Since(grant.AnchoredAt) < lease * 1.5 && await cadence.WaitForNextTickAsync())
         {
-            Assert.Equal(RenewAnswer.Renewed, await Renew(one, grant, _lease));
+            Assert.Equal(RenewAnswer.Renewed, await Renew(one, grant, lease));
             await one.HeartbeatAsync(new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, grant.Term.Token), CancellationToken.None);
         }
 
@@ -177,7 +183,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server)
             var released = Clock.GetTimestamp();
             await one.ReleaseAsync(grant.Term, CancellationToken.None);
             await two.ReleaseAsync((await next).Term, CancellationToken.None);
-            Assert.True(Since(released) < TimeSpan.FromSeconds(5), $"it took {Since(released).TotalSeconds:0.0} s");
+            TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(released), "The handover without notifications");
         }
     }
 

@@ -18,7 +18,7 @@ public sealed class ServerFaultTests : HarmedServerFacts
             var before = Clock.GetTimestamp();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(
                 () => store.RenewAsync(grant.Term, lease, limit.Token).AsTask().WaitAsync(Bound));
-            Assert.True(Clock.GetElapsedTime(before) < TimeSpan.FromSeconds(5), "the caller's bound was not obeyed");
+            TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(before), "Canceling the renewal");
         }
 
         Server.Continue();
@@ -58,7 +58,7 @@ public sealed class ServerFaultTests : HarmedServerFacts
     {
         await Server.QueryAsync("ALTER SYSTEM SET synchronous_standby_names = 'away'");
         await Server.QueryAsync("SELECT pg_reload_conf()");
-        var store = NewStore(Server.ConnectionString + ";Command Timeout=2");
+        var store = NewStore(Server.ConnectionString + ";Command Timeout=4");
         var grant = await AcquireAsync(store, Bound);
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.WriteAsync(grant.Term, "key", "value", CancellationToken.None).AsTask().WaitAsync(Bound));

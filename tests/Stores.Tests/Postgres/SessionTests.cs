@@ -24,7 +24,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_seat_that_is_not_renewed_ends_after_the_lease()
     {
-        var lease = TimeSpan.FromMilliseconds(600);
+        var lease = TestLeases.Short;
         var store = NewStore();
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var grant = await Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));
@@ -37,7 +37,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_silent_session_is_ended_by_the_server_after_the_lease()
     {
-        var (lease, proxy) = (TimeSpan.FromSeconds(2), Keep(new TcpProxy(Server.Port)));
+        var (lease, proxy) = (TestLeases.Short, Keep(new TcpProxy(Server.Port)));
         var grant = await Acquire(NewStore(Through(proxy)), Stand("node-1", lease));
         // Before its first renewal, and so that its process cannot give the seat back.
         proxy.BlackHole();
@@ -48,7 +48,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task Another_seat_does_not_shorten_a_lease_that_was_made_longer()
     {
-        var (store, lease) = (NewStore(), TimeSpan.FromSeconds(1.5));
+        var (store, lease) = (NewStore(), TestLeases.Short);
         var doubted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var grant = await Acquire(store, Stand("node-1", lease, renewNow: doubted.SetResult));
         Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant));

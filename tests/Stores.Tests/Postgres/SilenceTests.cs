@@ -4,16 +4,15 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Postgres;
 
 /// <summary>A silent leader loses its seat after the lease, not before and not later, whatever else goes on at the server.</summary>
-[Collection(SharedPostgres.Name)]
-public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server)
+public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server), IClassFixture<PostgresServer>
 {
     [Theory]
-    [InlineData("Keepalive=1;Command Timeout=1")]
+    [InlineData("Keepalive=1;Command Timeout=3")]
     [InlineData("Pooling=true;Minimum Pool Size=1;Multiplexing=true")]
-    [InlineData("Max Auto Prepare=20;Enlist=true;Options=-c idle_session_timeout=100 -c statement_timeout=100 -c lock_timeout=100")]
+    [InlineData("Max Auto Prepare=20;Enlist=true;Options=-c idle_session_timeout=3000 -c statement_timeout=3000 -c lock_timeout=3000")]
     public async Task Nothing_of_the_users_string_keeps_a_silent_session_nor_ends_it_early(string more)
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.Short;
         var store = NewStore($"{Server.ConnectionString};{more}");
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         // In line for longer than any of the limits of the string.
@@ -21,7 +20,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server)
         var waiting = Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));
         await UntilWaiting(1);
         await Until(async () => await AskAsync<bool>(
-            "SELECT clock_timestamp() - query_start > interval '300 ms' FROM pg_stat_activity WHERE application_name = 'AspireElection 0 node-1'"),
+            "SELECT clock_timestamp() - query_start > interval '3500 ms' FROM pg_stat_activity WHERE application_name = 'AspireElection 0 node-1'"),
             "it waits in one statement");
         var released = Clock.GetTimestamp();
         await TerminateHolderAsync();
@@ -33,7 +32,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task Locked_tables_neither_lose_the_seat_of_a_leader_nor_keep_that_of_a_silent_one()
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.Short;
         var store = NewStore();
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var grant = await Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));
@@ -58,26 +57,32 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_flood_of_notifications_does_not_keep_the_seat_of_a_frozen_leader()
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.Short;
         await using var frozen = new WorkerProcess(
             $"--node-id frozen --lock-name {Election} --lease-duration {lease.TotalSeconds}s", $"ConnectionStrings__postgres={Server.ConnectionString}");
-        await Until(() => frozen.BecameLeader, "the worker leads");
+        await Wait.UntilAsync(() => frozen.BecameLeader, "the worker starts and leads", within: TimeSpan.FromMinutes(1));
         var next = Acquire(NewStore(), Stand("next", lease));
         await UntilWaiting(1);
         Signal.Send(frozen.Id, Signal.Stop);
         var stopped = Clock.GetTimestamp();
         var flood = new string('x', 7900);
         while (!next.IsCompleted && Since(stopped) < Bound)
+        {
             await AskAsync<long>("SELECT count(pg_notify('aspire_election', n || $1)) FROM generate_series(1, 200) AS n", flood);
+            // At 1.6 MB a statement, the socket buffers stay full without occupying a core.
+            await Task.Delay(TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.True(next.IsCompleted, "The frozen leader kept its lease for as long as the notifications lasted.");
         var grant = await next;
         var left = TimeSpan.FromSeconds((double)(grant.AnchoredAt - stopped) / Clock.TimestampFrequency);
-        Assert.True(left < lease + TimeSpan.FromSeconds(5), $"taken {left.TotalSeconds:0.0} s after its leader was frozen");
+        TimingBounds.AssertAtMost(lease + TimeSpan.FromSeconds(5), left, "The failover");
     }
 
     private static void AssertLasted(TimeSpan lease, long from, long to)
     {
         var lasted = TimeSpan.FromSeconds((double)(to - from) / Clock.TimestampFrequency);
         Assert.True(lasted >= lease - TimeSpan.FromMilliseconds(2), $"ended {(lease - lasted).TotalMilliseconds:0.0} ms early, while its leader still trusted in it");
-        Assert.True(lasted < lease + TimeSpan.FromSeconds(5), $"kept for {lasted.TotalSeconds:0.0} s");
+        TimingBounds.AssertAtMost(lease + TimeSpan.FromSeconds(5), lasted, "Ending the silent session");
     }
 }

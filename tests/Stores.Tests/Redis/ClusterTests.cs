@@ -13,7 +13,10 @@ public sealed class ClusterTests : IAsyncLifetime
     private const int Elections = 12;
 
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Handover = TimeSpan.FromSeconds(2);
+
+    /// <summary>Longer than <see cref="Bound"/>, so that a candidate that waits for the lease to expire fails the test.</summary>
+    private static readonly TimeSpan Lease = TimeSpan.FromMinutes(1);
 
     private readonly List<RedisServer> _servers = [];
 
@@ -57,11 +60,11 @@ public sealed class ClusterTests : IAsyncLifetime
             var released = BootClock.Instance.GetTimestamp();
             await first.ReleaseAsync(held.Term, CancellationToken.None);
             var next = await waiting.WaitAsync(Bound);
-            Assert.True(BootClock.Instance.GetElapsedTime(released) < Lease / 5, $"{election}: {BootClock.Instance.GetElapsedTime(released)} after the release");
+            TimingBounds.AssertAtMost(Handover, BootClock.Instance.GetElapsedTime(released), $"The handover of {election}");
             await second.ReleaseAsync(next.Term, CancellationToken.None);
         }
 
-        Assert.True(plain > 0);
+        await Wait.UntilAsync(() => Volatile.Read(ref plain) > 0, "a subscriber of the unrouted channel is notified");
     }
 
     [Fact]
@@ -80,7 +83,7 @@ public sealed class ClusterTests : IAsyncLifetime
             var closed = BootClock.Instance.GetTimestamp();
             await first.DisposeAsync();
             await waiting.WaitAsync(Bound);
-            Assert.True(BootClock.Instance.GetElapsedTime(closed) < Lease / 5, $"{election}: {BootClock.Instance.GetElapsedTime(closed)} after it closed");
+            TimingBounds.AssertAtMost(Handover, BootClock.Instance.GetElapsedTime(closed), $"The failover of {election}");
 
             Candidacy Connected(string node) => new(election, new CandidateId(node, "1"), Lease) { ReplacesDisconnected = true };
         }
@@ -107,6 +110,13 @@ public sealed class ClusterTests : IAsyncLifetime
         Assert.False(waiting.IsCompleted);
 
         await using var replica = await ReplicaOfAsync(to);
+        // Clients learn of the replica from the surviving primaries, which learn of it by gossip.
+        foreach (var server in _servers)
+        {
+            using var client = await ConnectAsync(server);
+            await client.GetServers()[0].UntilSaysAsync("slave", "CLUSTER", "NODES");
+        }
+
         to.Kill();
         using (var client = await ConnectAsync(replica))
             await client.GetServers()[0].ExecuteAsync("CLUSTER", "FAILOVER", "TAKEOVER");
@@ -161,6 +171,7 @@ public sealed class ClusterTests : IAsyncLifetime
         using var other = await ConnectAsync(primary);
         var server = client.GetServers()[0];
         await server.ExecuteAsync("CONFIG", "SET", "masterauth", primary.Password);
+        await other.GetServers()[0].ExecuteAsync("CONFIG", "SET", "repl-diskless-sync-delay", 0);
         await server.ExecuteAsync("CLUSTER", "MEET", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture), primary.BusPort);
         var id = await other.GetServers()[0].TextAsync("CLUSTER", "MYID");
         await server.UntilSaysAsync(id, "CLUSTER", "NODES");

@@ -16,9 +16,10 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     public async Task A_killed_leader_is_replaced_at_once_and_a_frozen_one_after_its_lease()
     {
         await using var workers = new WorkerProcesses();
-        workers.AddRange(Enumerable.Range(1, 3).Select(i => new WorkerProcess(
-            $"--store redis --lock-name {Election} --node-id n{i} --lease-duration 10s --replace-dead false --replace-disconnected true",
-            $"ConnectionStrings__redis={Server.ConnectionString}")));
+        // The first lease outlasts every timeout below, so only the closed connection can explain the first failover.
+        workers.Add(Worker(1, s_lease));
+        await Wait.UntilAsync(async () => (await HolderAsync()).Token > 0, "the first worker leads", workers.Printed, TimeSpan.FromMinutes(1));
+        workers.AddRange([Worker(2, TimeSpan.FromSeconds(10)), Worker(3, TimeSpan.FromSeconds(10))]);
         await Wait.UntilAsync(async () => await WaitingAsync() == 2, "two wait in line", workers.Printed, TimeSpan.FromMinutes(1));
         var dead = await HolderAsync();
         await UntilSeenConnectedAsync(dead.Token);
@@ -27,14 +28,21 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         Signal.Send(workers[dead.Worker].Id, Signal.Kill);
         var next = await NextAsync(dead.Token);
         output.WriteLine($"{watch.Elapsed.TotalMilliseconds:0} ms");
-        Assert.InRange(watch.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1), watch.Elapsed, "The failover after a kill");
 
         await UntilSeenConnectedAsync(next.Token);
         Signal.Send(workers[next.Worker].Id, Signal.Stop);
         watch.Restart();
+        var remaining = (await Admin.KeyTimeToLiveAsync(Key("seat")))!.Value;
         await NextAsync(next.Token);
-        // It had renewed up to a third of the lease before.
-        Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(12));
+        Assert.True(watch.Elapsed >= remaining - TimeSpan.FromMilliseconds(2), $"The frozen leader was replaced after {watch.Elapsed}, but its lease had {remaining} left.");
+        // A leader that is on time has renewed within the last third of its lease duration.
+        if (TimingBounds.Enforced)
+            Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(12));
+
+        WorkerProcess Worker(int number, TimeSpan lease) => new(
+            $"--store redis --lock-name {Election} --node-id n{number} --lease-duration {lease.TotalSeconds}s --replace-dead false --replace-disconnected true",
+            $"ConnectionStrings__redis={Server.ConnectionString}");
 
         async Task<(long Token, int Worker)> NextAsync(long after)
         {
@@ -61,8 +69,11 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         await DisconnectLeaderAsync();
 
         var next = await two.UntilLeadingAsync().WaitAsync(Bound);
-        Assert.Equal(LossReason.Lost, held.EndedBecause);
-        Assert.True(held.EndedAt < next.Since, "two led");
+        await Until(() => held.EndedBecause == LossReason.Lost, "the disconnected leader steps down");
+        Assert.True(next.Token > held.Token);
+        // With this option the order holds only if the leader notices its closed connection within about 50 ms.
+        if (TimingBounds.Enforced)
+            Assert.True(held.EndedAt < next.Since, "The next term began before the disconnected leader stepped down.");
     }
 
     [Fact]

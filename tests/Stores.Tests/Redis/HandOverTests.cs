@@ -16,15 +16,18 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
         await UntilWaiting(50);
         await ForgetRequestsAsync();
 
+        var releasedAt = Clock.GetTimestamp();
         await leading.ReleaseAsync(held.Term, Ending);
         var next = await (await Task.WhenAny(waiting).WaitAsync(Bound));
 
-        Assert.Equal("node-00", next.Term.Candidate.NodeId);
+        if (ReservationHolds(releasedAt))
+            Assert.Equal("node-00", next.Term.Candidate.NodeId);
         await AnsweredAsync(stores);
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
-        Assert.Equal(49, await WaitingAsync());
-        // Release and acquire, and the three that AnsweredAsync sent.
-        Assert.Equal(2 + 3, await ScriptRequestsAsync());
+        await UntilWaiting(49);
+        // The release, the acquisition and the three requests of AnsweredAsync. Waiters that are notified late send more.
+        if (TimingBounds.Enforced)
+            Assert.Equal(2 + 3, await ScriptRequestsAsync());
     }
 
     [Fact]

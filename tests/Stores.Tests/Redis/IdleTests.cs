@@ -4,6 +4,7 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Tests.Redis;
 
 /// <summary>Those who wait are told; they do not ask.</summary>
+[FullTier]
 public sealed class IdleTests(RedisServer server) : RedisTests(server)
 {
     [Fact]

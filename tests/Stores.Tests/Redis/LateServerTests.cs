@@ -17,9 +17,9 @@ public sealed class LateServerTests
         await using var server = new RedisServer();
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(server.ConnectionString));
-        builder.AddElection("late", options => (options.NodeId, options.LeaseDuration) = ("node-1", TimeSpan.FromSeconds(2))).UseRedis();
+        builder.AddElection("late", options => (options.NodeId, options.LeaseDuration) = ("node-1", TestLeases.Short)).UseRedis();
         using var host = builder.Build();
-        await host.StartAsync().WaitAsync(TimeSpan.FromSeconds(5));
+        await host.StartAsync().WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(5)));
         var candidate = host.Services.GetRequiredKeyedService<Candidate>("late");
         Assert.False(candidate.IsLeader);
         await server.StartAsync();

@@ -9,7 +9,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task Over_a_wipe_a_turn_is_no_proof_that_an_earlier_term_has_ended()
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.ForDirectCalls;
         var before = await Acquire(await StoreAsync(), Stand("node-1", lease));
         var waiter = Stand("node-2", lease);
         var waiting = Campaign(await StoreAsync(), waiter);
@@ -103,7 +103,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task An_evicted_seat_is_lost_to_its_leader_and_taken_by_nobody_who_was_told_of_it_before_its_end()
     {
-        var lease = TimeSpan.FromSeconds(1);
+        var lease = TestLeases.ForDirectCalls;
         var store = await TaughtStoreAsync();
         var before = await Acquire(store, Stand("node-1", lease));
         var waiting = Campaign(await StoreAsync(), Stand("node-2", lease));

@@ -26,9 +26,10 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
         var store = await TaughtStoreAsync();
         await BeatAsync(store, "leader");
         var held = await Acquire(store, Stand("leader", TimeSpan.FromMinutes(1)));
-        await Admin.ExecuteAsync("CLIENT", "PAUSE", 1000);
+        await Admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
         var beats = Enumerable.Range(0, 2000).Select(i => store.HeartbeatAsync(new Member($"{Election}-{i}", held.Term.Candidate, Role.Follower, 0, null, 0), Ending).AsTask()).ToList();
         var renewal = store.RenewAsync(held.Term, TimeSpan.FromMinutes(1), Ending);
+        await Admin.ExecuteAsync("CLIENT", "UNPAUSE");
         var lastBeat = (await Task.WhenAll(beats)).Max(members => members[0].LastHeartbeat);
         Assert.Equal(RenewAnswer.Renewed, await renewal);
         // Both by the server's clock.

@@ -11,7 +11,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_request_that_is_served_after_it_was_given_up_is_granted_nothing()
     {
-        var (store, lease) = (await TaughtStoreAsync(), TimeSpan.FromSeconds(2));
+        var (store, lease) = (await TaughtStoreAsync(), TestLeases.ForDirectCalls);
         var held = await Acquire(store, Stand("leader", lease));
         var asked = Clock.GetTimestamp();
         var waiting = Campaign(store, Stand("follower", lease));
@@ -51,22 +51,28 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     {
         var (own, admin) = await AnotherServerAsync();
         await TaughtStoreAsync(own.ConnectionString);
-        for (var round = 0; round < 5; round++)
-        {
-            // A new one: who knows the server's clock is granted nothing late.
-            var store = await StoreAsync(own.ConnectionString);
-            var candidacy = Stand($"node-{round}", TimeSpan.FromSeconds(1));
-            await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
-            await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, candidacy));
-            var again = Campaign(store, candidacy);
-            await admin.ExecuteAsync("CLIENT", "UNPAUSE");
-            var grant = await again.WaitAsync(Bound);
-            // The late answer is dealt with before this one.
-            for (var renewal = 0; renewal < 3; renewal++)
-                Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromSeconds(5), Ending));
-            Assert.Equal($"{grant.Term.Token}:{candidacy.Id}", (string?)await admin.StringGetAsync(Key("seat")));
-            await store.ReleaseAsync(grant.Term, Ending);
-        }
+        // A new store does not know the server's clock yet. One that does is granted nothing late.
+        var store = await StoreAsync(own.ConnectionString);
+        var candidacy = Stand("node-1", TestLeases.ForDirectCalls);
+        await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, candidacy));
+        var again = Campaign(store, candidacy);
+        await admin.ExecuteAsync("CLIENT", "UNPAUSE");
+        var grant = await again.WaitAsync(Bound);
+        // The late response is handled before these renewals complete.
+        for (var renewal = 0; renewal < 3; renewal++)
+            Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, Ending));
+        Assert.Equal($"{grant.Term.Token}:{candidacy.Id}", (string?)await admin.StringGetAsync(Key("seat")));
+        await store.ReleaseAsync(grant.Term, Ending);
+    }
+
+    /// <summary>The late response races with the new attempt, so repetition covers more orders.</summary>
+    [Fact]
+    [FullTier]
+    public async Task A_late_grant_is_harmless_in_repeated_runs()
+    {
+        for (var round = 0; round < 4; round++)
+            await A_late_grant_of_an_abandoned_attempt_neither_leads_nor_ends_the_reclaimed_term();
     }
 
     [Fact]

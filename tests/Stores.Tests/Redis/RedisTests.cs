@@ -9,6 +9,9 @@ namespace AspireElection.Stores.Tests.Redis;
 /// <summary>Tests on one server that is theirs alone: they count its commands, freeze and wipe it.</summary>
 public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture<RedisServer>
 {
+    /// <summary>How long a released lease is reserved for the next candidate.</summary>
+    protected static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(250);
+
     private readonly List<IConnectionMultiplexer> _connections = [];
     private IConnectionMultiplexer? _admin;
 
@@ -76,6 +79,9 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
     protected Task<int> ScriptRequestsAsync() => Admin.CallsAsync("eval(?:sha)?");
 
     protected Task ForgetRequestsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");
+
+    /// <summary>Whether a test can rely on the reservation of a release that began at <paramref name="releasedAt"/>. A busy machine may miss it.</summary>
+    protected static bool ReservationHolds(long releasedAt) => TimingBounds.Enforced || Clock.GetElapsedTime(releasedAt) < Grace * 0.9;
 
     /// <summary>Not before so long after a timestamp, but for what the server's clock rounds away.</summary>
     protected static void AssertWaited(Grant grant, long since, TimeSpan duration) => Assert.True(

@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Tests.Redis;
 /// <summary>A primary with a replica that is promoted: what is promised with confirmation, and what without.</summary>
 public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
 {
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Lease = TestLeases.ForDirectCalls;
 
     private readonly RedisServer _replica = new();
     private IDatabase _replicaAdmin = null!;
@@ -31,7 +31,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        await _address.DisposeAsync();
+        if (_address is not null)
+            await _address.DisposeAsync();
         await _replica.DisposeAsync();
     }
 
@@ -59,13 +60,13 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var one = await StoreAsync(confirmByReplicas: 1);
         await CutReplicaAsync();
 
-        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(one, Stand("node-1", Lease * 6)));
+        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(one, Stand("node-1", LongLease)));
 
         Assert.StartsWith($"redis 127.0.0.1:{_address.Port} ", refused.Message, StringComparison.Ordinal);
         Assert.Contains("0 of 1 replicas", refused.Message, StringComparison.Ordinal);
-        Assert.False(await Admin.KeyExistsAsync(Key("seat")), "the unconfirmed term keeps the seat");
+        await Until(async () => !await Admin.KeyExistsAsync(Key("seat")), "the unconfirmed term is released");
         await FollowAsync();
-        await Acquire(one, Stand("node-1", Lease));
+        await AcquireConfirmed(one, Stand("node-1"));
     }
 
     [Fact]
@@ -76,7 +77,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await CutReplicaAsync();
         await Assert.ThrowsAsync<StoreUnavailableException>(() => one.RenewAsync(grant.Term, Lease, Ending).AsTask());
         await FollowAsync();
-        Assert.Equal(RenewAnswer.Renewed, await one.RenewAsync(grant.Term, Lease, Ending));
+        await Until(async () => await TryRenewAsync(one, grant.Term) == RenewAnswer.Renewed, "the replica confirms a renewal");
     }
 
     [Fact]
@@ -85,10 +86,10 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var (second, admin) = await AnotherServerAsync();
         await FollowAsync(admin);
         var two = await StoreAsync(confirmByReplicas: 2);
-        var grant = await Acquire(two, Stand("node-1"));
+        var grant = await AcquireConfirmed(two, Stand("node-1"));
 
         second.Freeze();
-        var told = await Assert.ThrowsAsync<StoreUnavailableException>(() => two.RenewAsync(grant.Term, Lease * 6, Ending).AsTask());
+        var told = await Assert.ThrowsAsync<StoreUnavailableException>(() => two.RenewAsync(grant.Term, LongLease, Ending).AsTask());
         Assert.Contains("1 of 2 replicas", told.Message, StringComparison.Ordinal);
         var one = await StoreAsync(confirmByReplicas: 1);
         await Assert.ThrowsAsync<StoreUnavailableException>(() => one.RenewAsync(grant.Term, Lease, Ending).AsTask());
@@ -170,7 +171,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var store = Store(await ConnectAsync(own.ConnectionString));
         var grant = await Acquire(store, Stand("node-1"));
         // Nobody is there for it to follow: it keeps its data and refuses writes.
-        await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", 1);
+        using var absent = new RefusingPort();
+        await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", absent.Port);
         var unknown = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), Ending).AsTask());
         Assert.Contains("replica", unknown.Message, StringComparison.Ordinal);
@@ -196,7 +198,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     private async Task<RedisStore> StoreAsync(int confirmByReplicas) =>
         Keep(new RedisStore(await ConnectAsync(AddressOf(_address.Port)), Clock, confirmByReplicas));
 
-    private string AddressOf(int port) => $"127.0.0.1:{port},password={Server.Password},abortConnect=false,connectTimeout=1000";
+    private string AddressOf(int port) => $"127.0.0.1:{port},password={Server.Password},abortConnect=false";
 
     private Task FollowAsync() => FollowAsync(_replicaAdmin);
 

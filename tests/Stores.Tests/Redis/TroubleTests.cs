@@ -25,18 +25,17 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_server_that_is_away()
     {
-        await using var away = new RedisServer();
-        var trouble = await TroubleOf($"127.0.0.1:{away.Port}{Patient}", away.Port);
-        Assert.Contains("not reachable", trouble, StringComparison.Ordinal);
+        using var away = new RefusingPort();
+        await IsToldAsync($"127.0.0.1:{away.Port}{Patient}", "not reachable", away.Port);
     }
 
     /// <summary>Newer clients keep requests for their next connection: nothing is refused, all is late.</summary>
     [Fact]
     public async Task A_request_that_waits_for_a_connection_is_told_what_keeps_the_client_from_one()
     {
-        await using var away = new RedisServer();
+        using var away = new RefusingPort();
         using var nowhere = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{away.Port}{Patient}");
-        Assert.Contains("is not reachable", Late(nowhere), StringComparison.Ordinal);
+        await Wait.UntilAsync(() => Late(nowhere).Contains("is not reachable", StringComparison.Ordinal), "the refusal is reported", () => Late(nowhere));
 
         using var stranger = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{Server.Port},password={Wrong}{Patient}");
         await Wait.UntilAsync(() => Late(stranger).Contains("refused the password", StringComparison.Ordinal), "it is told", () => Late(stranger));
@@ -105,7 +104,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
         var (replica, admin) = await AnotherServerAsync();
         await admin.ExecuteAsync("CONFIG", "SET", "masterauth", Server.Password);
         await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", Server.Port);
-        var trouble = await TroubleOf(replica.ConnectionString, replica.Port);
+        var trouble = await TroubleOf(await StoreAsync(replica.ConnectionString), replica.Port, LongLease);
         Assert.Contains("READONLY", trouble, StringComparison.Ordinal);
         Assert.DoesNotContain(replica.Password, trouble, StringComparison.Ordinal);
     }
@@ -116,7 +115,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
         var (frozen, _) = await AnotherServerAsync();
         var store = await TaughtStoreAsync(frozen.ConnectionString);
         var lease = TimeSpan.FromMilliseconds(900);
-        var grant = await Acquire(store, Stand("node-1", lease));
+        var grant = await Acquire(store, Stand("node-1"));
         frozen.Freeze();
         var trouble = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.RenewAsync(grant.Term, lease, Ending).AsTask().WaitAsync(Bound));
@@ -132,15 +131,14 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     {
         var store = await StoreAsync(connectionString);
         var told = string.Empty;
-        await Wait.UntilAsync(async () => (told = await TroubleOf(store, port)).Contains(reason, StringComparison.Ordinal), $"it is told: {reason}", () => told);
+        await Wait.UntilAsync(
+            async () => (told = await TroubleOf(store, port, TimeSpan.FromSeconds(3))).Contains(reason, StringComparison.Ordinal),
+            $"the error says: {reason}", () => told, within: Bound * 2);
     }
 
-    private async Task<string> TroubleOf(string connectionString, int? port = null) =>
-        await TroubleOf(await StoreAsync(connectionString), port);
-
-    private async Task<string> TroubleOf(RedisStore store, int? port)
+    private async Task<string> TroubleOf(RedisStore store, int? port, TimeSpan lease)
     {
-        var trouble = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1", TimeSpan.FromSeconds(3))));
+        var trouble = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1", lease)));
         Assert.StartsWith($"redis 127.0.0.1:{port ?? Server.Port} ", trouble.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', trouble.Message);
         foreach (var secret in (string[])[Wrong, Server.Password])

@@ -16,7 +16,7 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
     [InlineData(true)]
     public async Task Who_waited_waits_out_a_term_that_the_store_has_lost_from_the_moment_its_wait_broke_off(bool leadsAnother)
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.Short;
         var (one, two) = (NewStore(), NewStore());
         var held = await Acquire(one, Stand("node-1"));
         // It was last told of a leader some time ago, who has gone on renewing since.
@@ -64,7 +64,8 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
     [Fact]
     public async Task A_server_that_is_not_reached_is_said_to_be_so_to_all_who_wait()
     {
-        var nowhere = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = 1 }.ConnectionString;
+        using var absent = new RefusingPort();
+        var nowhere = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = absent.Port }.ConnectionString;
         var store = NewStore(nowhere);
         foreach (var election in Elections(3))
             Assert.Contains("not reached", (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, StandFor(election, "node-1")))).Message, StringComparison.Ordinal);

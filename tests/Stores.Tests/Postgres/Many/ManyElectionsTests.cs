@@ -8,6 +8,7 @@ namespace AspireElection.Stores.Tests.Postgres.Many;
 
 /// <summary>Whole processes with 500 candidates each, for a user who has the connections of a server with default settings.</summary>
 [Collection(SharedSessionsPostgres.Name)]
+[FullTier]
 public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper output) : SharedFacts(server)
 {
     private const int Count = 500;
@@ -21,19 +22,22 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
     private readonly ConcurrentDictionary<string, long> _led = new();
     private readonly string _user = $"many_{Guid.NewGuid():N}";
     private int _mostConnections;
+    private bool _created;
 
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
         await Server.QueryAsync($"CREATE ROLE {_user} LOGIN PASSWORD '{Server.Password}' CONNECTION LIMIT {Connections}");
         await Server.QueryAsync($"CREATE DATABASE {_user} OWNER {_user}");
+        _created = true;
     }
 
     public override async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_candidates.Select(c => c.StopAsync()));
         await base.DisposeAsync();
-        NpgsqlConnection.ClearAllPools();
+        if (!_created)
+            return;
         await Server.QueryAsync($"DROP DATABASE {_user} WITH (FORCE)");
         await Server.QueryAsync($"DROP ROLE {_user}");
     }

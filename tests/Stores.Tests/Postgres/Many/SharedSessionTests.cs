@@ -19,36 +19,19 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
     [Fact]
     public async Task An_election_that_nobody_renews_runs_out_though_its_session_lives_on_with_another()
     {
-        var attempt = 1;
-        while (!await RunsOut($"{Election}-{attempt}"))
-            Assert.True(attempt++ < 5, "the machine is too busy for this lease");
-    }
-
-    /// <returns>False when the test itself was held up, so that the other leader was silent as well.</returns>
-    private async Task<bool> RunsOut(string election)
-    {
-        var lease = TimeSpan.FromSeconds(1.5);
+        var lease = TestLeases.Short;
         var (one, two) = (NewStore(), NewStore());
-        var silent = await Acquire(one, StandFor(election, "silent", lease));
-        var other = await Acquire(one, StandFor($"{election}-other", "other", lease));
-        var waiting = Acquire(two, StandFor(election, "next", lease));
-        var renewed = other.AnchoredAt;
+        var silent = await Acquire(one, StandFor(Election, "silent", lease));
+        var other = await Acquire(one, StandFor($"{Election}-other", "other", lease));
+        var waiting = Acquire(two, StandFor(Election, "next", lease));
         using var cadence = new PeriodicTimer(lease / 8, Clock);
         while (!waiting.IsCompleted && await cadence.WaitForNextTickAsync())
-        {
-            var sent = Clock.GetTimestamp();
-            var answer = await Renew(one, other, lease);
-            if (Since(renewed) > lease * 0.9)
-                return false;
-            Assert.Equal(RenewAnswer.Renewed, answer);
-            renewed = sent;
-        }
+            Assert.Equal(RenewAnswer.Renewed, await Renew(one, other, lease));
 
         var next = await waiting;
         Assert.True(next.AnchoredAt >= silent.AnchoredAt + lease.ToTicksOf(Clock), "taken while its leader still trusted in it");
-        Assert.True(Doubted.ContainsKey($"{election} silent"));
+        Assert.True(Doubted.ContainsKey($"{Election} silent"));
         Assert.Equal(RenewAnswer.Lost, await Renew(one, silent, lease));
-        return true;
     }
 
     [Fact]
@@ -100,7 +83,7 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
         await UntilRegistered(elections);
         await using var transaction = await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
         await Task.WhenAll(grants.Select(g => one.ReleaseAsync(g.Term, CancellationToken.None).AsTask()));
-        await Task.WhenAll(waiting.Skip(1)).WaitAsync(TimeSpan.FromSeconds(10));
+        await Task.WhenAll(waiting.Skip(1)).WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(10)));
         Assert.False(waiting[0].IsCompleted, "it took a term whose row was locked");
         await transaction.RollbackAsync();
         await waiting[0];

@@ -21,7 +21,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         await AskAsync<long>("SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
         Print(before, await next);
         await AssertAllAsync(RenewAnswer.Renewed, two, await next);
-        Assert.Equal(50, Doubted.Keys.Count(d => d.EndsWith("node-1", StringComparison.Ordinal)));
+        await Until(() => Doubted.Keys.Count(d => d.EndsWith("node-1", StringComparison.Ordinal)) == 50, "all previous leaders are notified");
     }
 
     [Fact]
@@ -30,23 +30,23 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         var process = NewProxy();
         var (one, two, three, elections) = (NewStore(Through(process)), NewStore(), NewStore(), Elections(50));
         await AcquireAll(one, elections, "node-1");
-        var later = AcquireAll(three, elections, "node-3");
+        var later = elections.Select(e => Campaign(three, StandFor(e, "node-3"))).ToArray();
         await UntilRegistered(elections);
-        var next = AcquireAll(two, elections, "node-2");
+        var next = elections.Select(e => Campaign(two, StandFor(e, "node-2"))).ToArray();
         await UntilRegistered(elections, 2);
         await UntilWatched(elections, 2);
         var before = Clock.GetTimestamp();
         process.Refuse();
-        var first = await Task.WhenAny(next, later);
-        Assert.Same(next, first);
-        Print(before, await next);
-        Assert.False(later.IsCompleted);
+        var taken = await Task.WhenAll(next.Zip(later, (first, second) => Task.WhenAny(first, second).Unwrap())).WaitAsync(Bound);
+        Assert.All(taken, grant => AssertPreferred("node-2", grant, before));
+        Print(before, taken);
+        Assert.Equal(elections.Length, next.Concat(later).Count(campaign => campaign.IsCompleted));
     }
 
     [Fact]
     public async Task Seats_of_a_frozen_process_are_taken_over_after_the_lease_and_not_sooner()
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var lease = TestLeases.Short;
         var process = NewProxy();
         var (one, two, elections) = (NewStore(Through(process)), NewStore(), Elections(20));
         var grants = await AcquireAll(one, elections, "node-1", lease);
