@@ -99,7 +99,7 @@ public sealed class ClusterTests : IAsyncLifetime
         await using var second = new RedisStore(two, BootClock.Instance);
         var lease = TimeSpan.FromSeconds(25);
         var held = (await first.AcquireAsync(Stand(Election, "node-1", lease), CancellationToken.None).AsTask().WaitAsync(Bound)).Term;
-        var waiting = second.AcquireAsync(Stand(Election, "node-2", lease), CancellationToken.None).AsTask();
+        var waiting = CampaignAsync();
         await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{Election}}}:line") == 1, "it stands in line");
 
         var slot = one.GetHashSlot($"{{{Election}}}");
@@ -122,8 +122,26 @@ public sealed class ClusterTests : IAsyncLifetime
             await client.GetServers()[0].ExecuteAsync("CLUSTER", "FAILOVER", "TAKEOVER");
         Assert.Equal(RenewAnswer.Renewed, await RenewAsync());
         await first.ReleaseAsync(held, CancellationToken.None);
-        var next = (await waiting.WaitAsync(Bound)).Term;
+        var next = (await waiting).Term;
         Assert.True(next.Token > held.Token);
+
+        async Task<Grant> CampaignAsync()
+        {
+            using var limit = new CancellationTokenSource(Bound * 3);
+            var candidacy = Stand(Election, "node-2", lease);
+            while (true)
+            {
+                try
+                {
+                    return await second.AcquireAsync(candidacy, limit.Token);
+                }
+                catch (StoreUnavailableException)
+                {
+                    // A request to the dead primary times out, after which a candidate campaigns again.
+                    await Task.Delay(TimeSpan.FromMilliseconds(100), limit.Token);
+                }
+            }
+        }
 
         async Task<RenewAnswer> RenewAsync()
         {
