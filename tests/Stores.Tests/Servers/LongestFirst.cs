@@ -2,7 +2,6 @@ using AspireElection.Faults;
 using AspireElection.Stores.Tests.Deployment;
 using AspireElection.Stores.Tests.Etcd;
 using AspireElection.Stores.Tests.Postgres;
-using AspireElection.Stores.Tests.Redis;
 using AspireElection.Workers;
 using Xunit.Sdk;
 using Xunit.v3;
@@ -16,25 +15,23 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
     [
-        nameof(RollingUpdateTests),
+        nameof(ForwardRollingUpdateTests),
+        nameof(BackwardRollingUpdateTests),
         SdkCommands.Name,
+        nameof(RecoveryTests),
         nameof(ProcessAndServerFaultsOnRedis),
+        SharedKubernetes.Name,
+        nameof(Kubernetes.KubernetesConformance),
+        SharedPostgres.Name,
+        nameof(WorkerOnServersTests),
+        nameof(ServerFaultTests),
         nameof(ConnectionFaultsOnRedis),
-        nameof(ShopTests),
+        nameof(EtcdConformance),
+        nameof(SilenceTests),
+        nameof(RestartTests),
         nameof(FaultsOnPostgres),
         nameof(FaultsOnQuorum),
-        nameof(RecoveryTests),
-        SharedKubernetes.Name,
-        SharedPostgres.Name,
-        SharedSessionsPostgres.Name,
-        nameof(WorkerOnServersTests),
-        nameof(ServerTests),
-        nameof(EtcdConformance),
-        nameof(NodeRecordsTests),
-        nameof(Etcd.LossTests),
-        nameof(RedisConformance),
-        nameof(Etcd.IdleTests),
-        nameof(ReplicaTests),
+        nameof(ShopTests),
         nameof(TransitionsTests),
     ];
 

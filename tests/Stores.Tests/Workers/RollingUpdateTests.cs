@@ -8,7 +8,8 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Workers;
 
 /// <summary>Workers of an earlier release and of this one, side by side on one store, as in a rolling update and in its rollback.</summary>
-public sealed class RollingUpdateTests : IAsyncLifetime
+/// <param name="toNew">Whether the new version replaces the old one. The two directions are separate classes so that they run concurrently.</param>
+public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
@@ -18,19 +19,17 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     private readonly Dictionary<WorkerProcess, TimeSpan> _killedAt = [];
     private Ground? _ground;
 
-    /// <summary>Every store of the first release, in an update and in a rollback.</summary>
-    public static MatrixTheoryData<string, bool> FirstUpdates => new(Fault.Everywhere.Except(["kubernetes"]), [true, false]);
+    public static TheoryData<string> LatestStores => [.. Fault.Everywhere];
 
-    /// <summary>Every store, in an update and in a rollback.</summary>
-    public static MatrixTheoryData<string, bool> LatestUpdates => new(Fault.Everywhere, [true, false]);
+    public static TheoryData<string> FirstStores => [.. Fault.Everywhere.Except(["kubernetes"])];
 
-    [Theory, MemberData(nameof(LatestUpdates))]
-    public Task Workers_elect_one_leader_beside_those_of_the_latest_release(string store, bool toNew) => UpdateAsync(EarlierRelease.Latest, store, toNew);
+    [Theory, MemberData(nameof(LatestStores))]
+    public Task Workers_elect_one_leader_beside_those_of_the_latest_release(string store) => UpdateAsync(EarlierRelease.Latest, store);
 
-    [Theory, MemberData(nameof(FirstUpdates)), FullTier]
-    public Task Workers_elect_one_leader_beside_those_of_the_first_release(string store, bool toNew) => UpdateAsync(EarlierRelease.First, store, toNew);
+    [Theory, MemberData(nameof(FirstStores)), FullTier]
+    public Task Workers_elect_one_leader_beside_those_of_the_first_release(string store) => UpdateAsync(EarlierRelease.First, store);
 
-    private async Task UpdateAsync(string commit, string store, bool toNew)
+    private async Task UpdateAsync(string commit, string store)
     {
         var (old, current) = (await EarlierRelease.WorkerAsync(commit), Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
         var (going, coming) = toNew ? (old, current) : (current, old);
@@ -157,3 +156,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
 
     private sealed record Job([property: JsonPropertyName("job")] string Name, long Runs);
 }
+
+public sealed class ForwardRollingUpdateTests() : RollingUpdateTests(toNew: true);
+
+public sealed class BackwardRollingUpdateTests() : RollingUpdateTests(toNew: false);

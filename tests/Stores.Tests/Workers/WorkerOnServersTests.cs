@@ -13,7 +13,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     [InlineData("postgres")]
     public async Task Jobs_run_on_the_leader_and_go_on_under_the_next_one(string store)
     {
-        var flags = $"--store {store} --lock-name jobs-{store} --lease-duration 30s";
+        var flags = $"--store {store} --lock-name jobs-{store} --lease-duration 5s";
         await using var first = await StartAsync($"{flags} --node-id n1");
         await first.LeadsAsync();
         await UntilJobAsync(first, "cache-warming", j => j.GetProperty("runs").GetInt64() > 0);
@@ -114,5 +114,5 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         flags, $"ConnectionStrings__redis={redis.ConnectionString}", $"ConnectionStrings__postgres={postgres.ConnectionString}");
 
     private static Task UntilJobAsync(WorkerInProcess worker, string job, Func<JsonElement, bool> holds) => Wait.UntilAsync(
-        async () => (await worker.GetAsync("/jobs")).Status == 200 && holds(await worker.JobAsync(job)), $"the state of {job}");
+        async () => (await worker.GetAsync("/jobs")).Status == 200 && holds(await worker.JobAsync(job)), $"the state of {job}", within: TimeSpan.FromMinutes(1));
 }
