@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Tests.Windows;
 /// <summary>A process under Wine and its output. Disposing it kills the process.</summary>
 internal sealed class WindowsProcess : IDisposable
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     private readonly ConcurrentQueue<(long ReceivedAt, string Text)> _lines = new();
     private readonly Process _process;
@@ -26,8 +26,15 @@ internal sealed class WindowsProcess : IDisposable
 
     public string Output => string.Join('\n', _lines.Select(line => line.Text));
 
-    public Task WaitForOutputAsync(string text) =>
-        Wait.UntilAsync(() => _lines.Any(line => line.Text.Contains(text, StringComparison.Ordinal)), $"the process prints '{text}'", () => Output, Timeout);
+    public async Task WaitForOutputAsync(string text)
+    {
+        await Wait.UntilAsync(() => HasPrinted() || _process.HasExited, $"the process prints '{text}'", () => Output, Timeout);
+        if (_process.HasExited)
+            await WaitForExitAsync();
+        Assert.True(HasPrinted(), $"The process exited without printing '{text}':\n{Output}");
+
+        bool HasPrinted() => _lines.Any(line => line.Text.Contains(text, StringComparison.Ordinal));
+    }
 
     public async Task<int> WaitForExitAsync()
     {

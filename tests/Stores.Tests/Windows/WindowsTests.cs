@@ -22,7 +22,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 
         using var runner = wine.Start(
             Command.Built("Election.Tests"),
-            [.. classes.SelectMany(type => new[] { "-class", type.FullName! }), "-trait-", "Run=all", "-xml", Wine.WindowsPath(report)],
+            [.. classes.SelectMany(type => new[] { "-class", type.FullName! }), "-trait-", "Run=all", "-result-xml", Wine.WindowsPath(report)],
             ("TIMING_BOUNDS", "0"));
 
         Assert.True(await runner.WaitForExitAsync() == 0, runner.Output);

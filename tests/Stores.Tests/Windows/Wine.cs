@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using System.Text.Json.Nodes;
 using AspireElection.AppHost.Servers;
 using AspireElection.Stores.Tests.Deployment;
 using AspireElection.Tests.Machine;
@@ -26,7 +27,7 @@ public sealed class Wine : IAsyncDisposable
         stop
         trap stop EXIT
         trap exit HUP INT PIPE TERM
-        find "$WINEPREFIX" -ipath '*/temp/*' -prune -exec rm -rf {} +
+        rm -rf "$WINEPREFIX"/drive_c/users/*/Temp/* "$WINEPREFIX"/drive_c/users/*/AppData/Local/Temp/*
         { wineserver -p && WINEDLLOVERRIDES="$WINEDLLOVERRIDES;mscoree,mshtml=" wine wineboot; } < /dev/null > "$WINEPREFIX.log" 2>&1 || exit
         touch "$WINEPREFIX/complete"
         echo ready
@@ -44,7 +45,7 @@ public sealed class Wine : IAsyncDisposable
     public static (string Name, string Value) WithIcu => ("DOTNET_SYSTEM_GLOBALIZATION_APPLOCALICU", IcuVersion);
 
     /// <summary>A directory that is deleted with the fixture.</summary>
-    public string Scratch { get; } = Directory.CreateTempSubdirectory("wine-").FullName;
+    public string Scratch { get; } = Directory.CreateTempSubdirectory("windows-tests-").FullName;
 
     public static string WindowsPath(string path) => "Z:" + path.Replace('/', '\\');
 
@@ -59,11 +60,10 @@ public sealed class Wine : IAsyncDisposable
     /// <summary>Starts a framework-dependent assembly as a Windows process.</summary>
     internal WindowsProcess Start(string assembly, string[] arguments, params (string Name, string Value)[] variables)
     {
-        var info = StartInfo("wine", [CreateAppHost(assembly), .. arguments]);
+        var info = StartInfo("wine", [Deploy(assembly), .. arguments]);
         foreach (var name in info.Environment.Keys.Where(name => name.StartsWith("DOTNET_", StringComparison.Ordinal)).ToList())
             info.Environment.Remove(name);
         info.Environment["DOTNET_ROOT"] = WindowsPath(s_runtime);
-        info.Environment["WINEPATH"] = WindowsPath(Path.Combine(s_runtime, "icu"));
         foreach (var (name, value) in variables)
             info.Environment[name] = value;
         return new WindowsProcess(info);
@@ -110,8 +110,8 @@ public sealed class Wine : IAsyncDisposable
         {
             ["WINEPREFIX"] = Path.Combine(s_cache, "prefix"),
             ["WINEDEBUG"] = "-all",
-            // Wine must not add menu entries to the user's desktop or open windows on it.
-            ["WINEDLLOVERRIDES"] = "winemenubuilder.exe=",
+            // Wine must not add menu entries to the user's desktop, open windows on it, or start its debugger after a crash.
+            ["WINEDLLOVERRIDES"] = "winemenubuilder.exe=;winedbg.exe=",
             ["DISPLAY"] = "",
             ["WAYLAND_DISPLAY"] = "",
             // Wine encodes file names in the character set of the locale.
@@ -119,14 +119,30 @@ public sealed class Wine : IAsyncDisposable
         },
     };
 
-    private string CreateAppHost(string assembly)
+    /// <summary>Links an application's build output into a new directory, and adds a Windows executable and ICU.</summary>
+    /// <returns>The path of the executable.</returns>
+    private string Deploy(string assembly)
     {
-        var executable = Path.Combine(Scratch, Path.ChangeExtension(Path.GetFileName(assembly), ".exe"));
+        var name = Path.GetFileNameWithoutExtension(assembly);
+        var directory = Path.Combine(Scratch, "apps", name);
+        var executable = Path.Combine(directory, $"{name}.exe");
         if (File.Exists(executable))
             return executable;
+        Directory.CreateDirectory(directory);
+        string[] entries = [.. Directory.GetFileSystemEntries(Path.GetDirectoryName(assembly)!), .. Directory.GetFiles(Path.Combine(s_runtime, "icu"))];
+        foreach (var entry in entries)
+            File.CreateSymbolicLink(Path.Combine(directory, Path.GetFileName(entry)), entry);
+
+        // Wine 8 crashes when an exception unwinds through the runtime's native reflection frames. Emitted invocations have none.
+        var configurationFile = Path.Combine(directory, $"{name}.runtimeconfig.json");
+        var configuration = JsonNode.Parse(File.ReadAllText(configurationFile))!;
+        (configuration["runtimeOptions"]!["configProperties"] ??= new JsonObject())["Switch.System.Reflection.ForceEmitInvoke"] = true;
+        // Writing through the link would change the build output.
+        File.Delete(configurationFile);
+        File.WriteAllText(configurationFile, configuration.ToJsonString());
+
         var image = File.ReadAllBytes(Path.Combine(s_runtime, "apphost.exe"));
-        var placeholder = image.AsSpan().IndexOf(Encoding.ASCII.GetBytes(AssemblyPlaceholder));
-        Encoding.UTF8.GetBytes(Path.GetRelativePath(Scratch, assembly).Replace('/', '\\') + '\0').CopyTo(image, placeholder);
+        Encoding.UTF8.GetBytes($"{name}.dll\0").CopyTo(image, image.AsSpan().IndexOf(Encoding.ASCII.GetBytes(AssemblyPlaceholder)));
         File.WriteAllBytes(executable, image);
         return executable;
     }
