@@ -1,3 +1,4 @@
+using System.Globalization;
 using AspireElection.Stores.Redis;
 using AspireElection.Stores.Tests.Servers;
 
@@ -134,6 +135,6 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     private async Task<long> BytesAsync()
     {
         var text = await Admin.TextAsync("INFO", "stats");
-        return long.Parse(text.Split("total_net_output_bytes:")[1].Split('\r')[0]);
+        return long.Parse(text.Split("total_net_output_bytes:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
     }
 }
