@@ -64,6 +64,9 @@ public sealed class Wine : IAsyncDisposable
         foreach (var name in info.Environment.Keys.Where(name => name.StartsWith("DOTNET_", StringComparison.Ordinal)).ToList())
             info.Environment.Remove(name);
         info.Environment["DOTNET_ROOT"] = WindowsPath(s_runtime);
+        // Under Wine 8 the runtime crashes when it finalizes a dynamic method. With an allocation budget of 1 GB, no test process gets that far.
+        info.Environment["DOTNET_GCgen0size"] = "40000000";
+        info.Environment["DOTNET_gcConcurrent"] = "0";
         foreach (var (name, value) in variables)
             info.Environment[name] = value;
         return new WindowsProcess(info);
