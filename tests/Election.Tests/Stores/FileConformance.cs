@@ -20,7 +20,7 @@ public sealed class FileConformance : StoreConformance<FileStore>
     protected override Task<FileStore> CreateStoreAsync() => Task.FromResult(new FileStore(_directory, BootClock.Instance));
 
     protected override Task<int> CountWaitingAsync(string election) => Task.FromResult(
-        Directory.GetFiles(new StoreFolder(_directory, BootClock.Instance).SeatOf(election), "*.waiter").Length);
+        StoreFolder.Names(new StoreFolder(_directory, BootClock.Instance).SeatOf(election), WaitingLine.Extension).Count);
 
     private Task WipeAsync()
     {
