@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace AspireElection;
 
 /// <summary>For what comes true by itself.</summary>
@@ -12,12 +14,14 @@ internal static class Wait
     public static async Task UntilAsync(Func<Task<bool>> holds, string what, Func<string>? told = null, TimeSpan? within = null)
     {
         var longest = within ?? Limit;
-        using var limit = new CancellationTokenSource(longest);
+        var waited = Stopwatch.StartNew();
         while (!await holds())
         {
-            if (limit.IsCancellationRequested)
+            if (waited.Elapsed > longest)
                 throw new TimeoutException($"Not within {longest.TotalSeconds} s: {what}.\n{told?.Invoke()}");
-            await Task.Delay(TimeSpan.FromMilliseconds(5));
+            // A poll can render a whole page, so long waits back off. Benchmarks need the full resolution.
+            var pauseMs = TimingBounds.Enforced ? 5 : Math.Clamp(waited.ElapsedMilliseconds / 10, 5, 50);
+            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs));
         }
     }
 

@@ -23,9 +23,7 @@ public abstract partial class StoreConformance<TStore>
     public async Task A_second_candidate_waits_while_the_leader_renews_and_until_the_end_of_its_last_renewal()
     {
         var (one, two) = await TwoStoresAsync();
-        var attempt = 1;
-        while (!await RenewsForAWhile(one, two, Lease * 2, $"{Election}-{attempt}"))
-            Assert.True(attempt++ < 10, "the machine is too busy for this lease");
+        await RunUnlessStalledAsync(election => RenewsForAWhile(one, two, Lease * 2, election), "a renewal was delayed by a whole lease duration");
     }
 
     /// <returns>False when the test itself was held up for a lease, so that its leader was silent.</returns>
@@ -43,7 +41,12 @@ public abstract partial class StoreConformance<TStore>
             var answer = await Renew(one, leader.Term, lease);
             var both = answer == RenewAnswer.Renewed && waiting.IsCompleted;
             if (Clock.GetTimestamp() >= before + Ticks(lease - Precision))
+            {
+                // The lease may have expired, but the last renewal before the stall must still have been honored.
+                NotBefore(before + Ticks(lease), (await waiting.WaitAsync(Bound + lease)).AnchoredAt);
                 return false;
+            }
+
             Assert.Equal(RenewAnswer.Renewed, answer);
             Assert.False(both, "two hold the seat");
         }

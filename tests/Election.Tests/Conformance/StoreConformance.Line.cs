@@ -94,12 +94,8 @@ public abstract partial class StoreConformance<TStore>
     }
 
     /// <summary>A turn is short: a successor that the machine holds up loses it to the next, and is no fault of the store.</summary>
-    private async Task HandsDown((string Node, int Priority)[] arrivals, string[] expected)
-    {
-        var attempt = 1;
-        while (!await HandsDownUndisturbed(arrivals, expected, $"{Election}-{attempt}"))
-            Assert.True(attempt++ < 10, "the machine is too busy for a turn");
-    }
+    private Task HandsDown((string Node, int Priority)[] arrivals, string[] expected) => RunUnlessStalledAsync(
+        election => HandsDownUndisturbed(arrivals, expected, election), "a successor did not acquire the lease before its reservation expired");
 
     /// <returns>False when the order was wrong and a hand-over took so long that turns were lost.</returns>
     private async Task<bool> HandsDownUndisturbed((string Node, int Priority)[] arrivals, string[] expected, string election)

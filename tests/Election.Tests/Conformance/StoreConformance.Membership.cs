@@ -4,7 +4,7 @@ namespace AspireElection.Conformance;
 public abstract partial class StoreConformance<TStore>
 {
     /// <summary>Long enough that a heartbeat just sent is not stale on a busy machine.</summary>
-    private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(3);
 
     [Fact]
     public async Task Members_are_seen_by_all_and_ordered_by_priority_then_node_then_incarnation()

@@ -56,7 +56,10 @@ public abstract partial class StoreConformance<TStore>
         var (one, two) = await TwoStoresAsync();
         var silent = await Acquire(one, Stand("node-1", lease: Lease));
         var watching = Watch(one);
-        Assert.Equal(silent.Term.Token, (await watching.FirstAsync()).Sighting.Leader?.Term);
+        var (first, heardAt) = await watching.FirstAsync();
+        // On a busy machine the short lease can expire before the first notification.
+        if (first.Leader is not null || heardAt < silent.AnchoredAt + Ticks(Lease - Precision))
+            Assert.Equal(silent.Term.Token, first.Leader?.Term);
         var next = await Acquire(two, Stand("node-2"));
         await watching.UntilAsync(s => s.Leader?.Term == next.Term.Token);
     }

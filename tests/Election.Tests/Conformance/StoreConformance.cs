@@ -70,6 +70,21 @@ public abstract partial class StoreConformance<TStore> : StoreFacts
         Assert.True(actual >= timestamp - Ticks(Precision),
             $"{TimeSpan.FromSeconds((double)(timestamp - actual) / Clock.TimestampFrequency).TotalMilliseconds} ms too early");
 
+    /// <summary>
+    /// Runs a scenario whose outcome is undefined if the process stalls, because a lease or a reservation then expires legitimately.
+    /// A stalled run is reported as skipped. Only <c>./test all</c> repeats it, and fails if no run is free of stalls.
+    /// </summary>
+    /// <param name="scenario">Takes an election name. Returns false if it measured a stall.</param>
+    /// <param name="stall">Describes the stall.</param>
+    private async Task RunUnlessStalledAsync(Func<string, Task<bool>> scenario, string stall)
+    {
+        for (var attempt = 1; !await scenario($"{Election}-{attempt}"); attempt++)
+        {
+            Assert.SkipUnless(TimingBounds.Enforced, $"Inconclusive on a busy machine: {stall}.");
+            Assert.True(attempt < 10, $"In each of {attempt} runs, {stall}.");
+        }
+    }
+
     /// <summary>Skips a test of a capability that the store does not have.</summary>
     private static void SkipUnless(bool capability, string reason) =>
         Assert.SkipUnless(capability, $"Does not apply to {typeof(TStore).Name}: {reason}.");

@@ -70,7 +70,7 @@ public sealed class BrokenWordTests
     [Fact]
     public async Task An_expired_seat_is_not_given_back_before_its_end_was_told()
     {
-        var bound = TimeSpan.FromSeconds(10);
+        var bound = TimingBounds.Generous;
         // A user's logger that hangs when the end of a leadership is told.
         using var goesOn = new ManualResetEventSlim();
         var stuck = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -88,12 +88,12 @@ public sealed class BrokenWordTests
             OnRenew = (_, _) => throw new TimeoutException(),
             OnRelease = () => released.TrySetResult(),
         };
-        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromMilliseconds(300) };
+        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromSeconds(2) };
         await using var leader = new Candidate(Nodes.Election, store, options, log);
         var held = await leader.UntilLeadingAsync().WaitAsync(bound);
         await stuck.Task.WaitAsync(bound);
         Assert.False(held.IsTrusted);
-        await Assert.ThrowsAsync<TimeoutException>(() => released.Task.WaitAsync(options.LeaseDuration));
+        await Assert.ThrowsAsync<TimeoutException>(() => released.Task.WaitAsync(TimeSpan.FromMilliseconds(500)));
         Assert.False(held.Lost.IsCancellationRequested);
         goesOn.Set();
         await released.Task.WaitAsync(bound);

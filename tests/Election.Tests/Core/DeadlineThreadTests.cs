@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Core;
 /// <summary>The thread that ends trust on time, on the real clock.</summary>
 public sealed class DeadlineThreadTests
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Bound = TimingBounds.Generous;
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(20);
     private readonly BootClock _clock = BootClock.Instance;
 

@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Tests.Core;
 
 /// <summary>The terms that a host goes through before the first real one.</summary>
+[Collection(ProcessWideListeners.Name)]
 public sealed class RehearsalTests
 {
     private const string Name = "rehearsal";

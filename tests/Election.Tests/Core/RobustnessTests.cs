@@ -72,12 +72,12 @@ public sealed class RobustnessTests
         await using var store = new InProcessStore(BootClock.Instance);
         using var free = new ManualResetEventSlim();
         var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromSeconds(2) };
-        options.Callbacks.LostLeadership = (_, _) => free.Wait(TimeSpan.FromSeconds(30));
+        options.Callbacks.LostLeadership = (_, _) => free.Wait(TimeSpan.FromMinutes(1));
         var candidate = new Candidate("jobs", store, options);
         await candidate.UntilLeadingAsync();
         try
         {
-            await candidate.StopAsync().WaitAsync(TimeSpan.FromSeconds(10));
+            await candidate.StopAsync().WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(10)));
         }
         finally
         {

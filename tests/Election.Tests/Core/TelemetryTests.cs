@@ -7,6 +7,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Core;
 
 /// <summary>What is reported of a leadership from campaign to end.</summary>
+[Collection(ProcessWideListeners.Name)]
 public sealed class TelemetryTests
 {
     [Fact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using AspireElection.ServiceDefaults.Settings;
@@ -19,11 +18,10 @@ public sealed class DashboardProcessTests
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
         var port = $"{((IPEndPoint)taken.LocalEndpoint).Port}";
-        var program = Path.Combine(AppContext.BaseDirectory, "Dashboard.dll");
-        await using var dashboard = new WorkerProcess(
-            // Elsewhere than among the tests: the settings of the workers' log lie there.
-            new ProcessStartInfo("dotnet", $"\"{program}\" --lock-dir \"{folder.Path}\" {Given(flags)}") { WorkingDirectory = Path.GetTempPath() },
-            variable is null ? [] : [Given(variable)]);
+        var info = WorkerProcess.StartInfo("Dashboard", $"--lock-dir \"{folder.Path}\" {Given(flags)}");
+        // The output directory of the tests contains the logging configuration of the workers.
+        info.WorkingDirectory = Path.GetTempPath();
+        await using var dashboard = new WorkerProcess(info, variable is null ? [] : [Given(variable)]);
         Assert.Equal(1, await dashboard.EndAsync());
         Assert.StartsWith($"{source}: cannot listen on http://127.0.0.1:{port}: ", Assert.Single(dashboard.Errors), StringComparison.Ordinal);
         Assert.Empty(dashboard.Output);

@@ -16,8 +16,9 @@ public sealed class DrillPageTests : PageFacts
     public async Task A_resign_through_the_page_moves_the_seat_of_real_processes_and_is_listed_with_its_failover()
     {
         var first = StartWorker("n1");
+        await first.ListensAsync();
         await Wait.UntilAsync(() => first.BecameLeader, "the first leads");
-        var second = StartWorker("n2");
+        await StartWorker("n2").ListensAsync();
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("All is well: n1 has led", "Members <span class=\"count\">2</span>");
         using var operatorOfAll = new Visitor(dashboard);
@@ -75,7 +76,7 @@ public sealed class DrillPageTests : PageFacts
     [Fact]
     public async Task A_form_that_is_sent_twice_is_one_drill_and_leads_back_to_the_range_that_was_shown()
     {
-        await LeaderAsync("--node-id n1 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+        await LeaderAsync("--node-id n1 --lease-duration 4s", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("All is well: n1 has led");
         using var visitor = new Visitor(dashboard);
@@ -187,15 +188,19 @@ public sealed class DrillPageTests : PageFacts
         var port = worker.Http.BaseAddress!.Port;
         using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var closedEndpoint = closed.LocalEndPoint;
+        // macOS drops connection attempts to a bound socket that does not listen, instead of refusing them.
+        if (OperatingSystem.IsMacOS())
+            closed.Close();
         using var away = new AnsweringPort(_ => "");
-        await JoinAsync("gone", $"http://{closed.LocalEndPoint}");
+        await JoinAsync("gone", $"http://{closedEndpoint}");
         await JoinAsync("away", away.ForeignAddress);
         await JoinAsync("other", $"http://127.0.0.1:{port}");
         await dashboard.PageAsync(">gone</th>", ">away</th>", ">other</th>");
         foreach (var node in new[] { "gone", "away", "other" })
             Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("resign", node: $"{node}#1")).Status);
         await dashboard.PageAsync(
-            $"{closed.LocalEndPoint} refused the connection: nothing was sent",
+            $"{closedEndpoint} refused the connection: nothing was sent",
             $"the address {away.ForeignAddress} is none of this machine: nothing was sent",
             $"at 127.0.0.1:{port} answers another node: nothing was sent");
     }

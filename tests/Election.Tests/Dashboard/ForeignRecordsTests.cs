@@ -35,7 +35,7 @@ public sealed class ForeignRecordsTests : PageFacts
         Assert.Contains("but the job odd failed and tomorrow fell silent", page, StringComparison.Ordinal);
         Assert.DoesNotContain(page, c => char.IsControl(c) && c is not ('\n' or '\r' or '\t') || c == '\u202e');
 
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {Folder} --node-id n2");
+        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2");
         Assert.Equal(200, (await worker.GetAsync("/jobs")).Status);
 
         async Task WriteAsync(string job, string state) => await Files.WriteAsync(term, JobState.KeyPrefix + job, state, CancellationToken.None);

@@ -38,11 +38,11 @@ public abstract class PageFacts : IAsyncLifetime
         await Files.HeartbeatAsync(new Member(Election, new CandidateId(node, "1"), Role.Follower, 0, address, 0), default);
 
     private protected async Task<WorkerInProcess> LeaderAsync(string flags = "--node-id n1", params string[] variables) =>
-        Own(await WorkerInProcess.LeaderAsync($"--lock-dir {Folder} {flags}", variables));
+        Own(await WorkerInProcess.LeaderAsync($"--lock-dir \"{Folder}\" {flags}", variables));
 
     /// <summary>A process that obeys the drills of <see cref="AdminDashboardAsync"/>.</summary>
-    private protected WorkerProcess StartWorker(string node, string lease = "2s") =>
-        Own(new WorkerProcess($"--lock-dir {Folder} --node-id {node} --lease-duration {lease}", $"ELECTION_ADMIN_TOKEN={WorkersToken}"));
+    private protected WorkerProcess StartWorker(string node, string lease = "10s") =>
+        Own(new WorkerProcess($"--lock-dir \"{Folder}\" --node-id {node} --lease-duration {lease}", $"ELECTION_ADMIN_TOKEN={WorkersToken}"));
 
     private protected async Task<DashboardInProcess> DashboardAsync(IElectionStore? store = null, params string[] variables) =>
         Own(await DashboardInProcess.StartAsync(Folder, store, variables));

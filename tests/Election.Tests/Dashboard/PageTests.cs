@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Net;
+using System.Text.Encodings.Web;
+using System.Text.RegularExpressions;
 using AspireElection.Tests.Simulation;
 using AspireElection.Workers;
 
@@ -12,7 +14,7 @@ public sealed class PageTests : PageFacts
     public async Task A_led_election_is_shown_with_leader_term_members_and_jobs()
     {
         var first = await LeaderAsync("--node-id n1 --priority 7");
-        await using var second = await WorkerInProcess.StartAsync($"--lock-dir {Folder} --node-id n2 --observer true");
+        await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2 --observer true");
         var dashboard = await DashboardAsync();
         string[] jobs = [">migrations</th>", ">cache-warming</th>", ">stale-members</th>", ">alerts</th>"];
         var page = await dashboard.PageAsync(
@@ -24,7 +26,7 @@ public sealed class PageTests : PageFacts
         Assert.Contains("data-role=\"leader\">leader</span>", page, StringComparison.Ordinal);
         Assert.Contains("data-role=\"other\">observer</span>", page, StringComparison.Ordinal);
         Assert.Contains($"<a href=\"{first.Http.BaseAddress}\"", page, StringComparison.Ordinal);
-        Assert.Contains($"file in {Folder}", page, StringComparison.Ordinal);
+        Assert.Contains($"file in {HtmlEncoder.Default.Encode(Folder)}", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -50,9 +52,11 @@ public sealed class PageTests : PageFacts
     public async Task An_election_without_workers_shows_the_command_that_starts_one()
     {
         var dashboard = await DashboardAsync();
-        await dashboard.PageAsync(
+        var page = await dashboard.PageAsync(
             "No worker takes part in leader-election-demo yet.", "<pre tabindex=\"0\" role=\"group\" aria-label=",
-            $"<code>dotnet run --project Workers -- --node-id node-1 --store file --lock-dir {Folder}</code>");
+            "<code>dotnet run --project Workers -- --node-id node-1 --store file --lock-dir ");
+        // The path is quoted if it contains spaces or backslashes.
+        Assert.Matches($"--lock-dir (['\"]?){Regex.Escape(Folder)}\\1</code>", WebUtility.HtmlDecode(page));
     }
 
     [Fact]
@@ -64,7 +68,7 @@ public sealed class PageTests : PageFacts
         Assert.Equal(HttpStatusCode.OK, await dashboard.Http.StatusAsync("/", "localhost"));
     }
 
-    [Fact]
+    [Fact, FullTier]
     public async Task An_open_page_is_told_of_a_new_leader_within_a_second()
     {
         var dashboard = await DashboardAsync();

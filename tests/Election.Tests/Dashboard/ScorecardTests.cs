@@ -4,13 +4,14 @@ using System.Text.RegularExpressions;
 namespace AspireElection.Dashboard;
 
 /// <summary>All faults one after the other, on real processes.</summary>
+[IntegrationTier]
 public sealed class ScorecardTests : PageFacts
 {
     [Fact]
     public async Task A_test_of_the_failover_gives_a_card_with_each_fault()
     {
-        for (var i = 1; i <= 3; i++)
-            StartWorker($"n{i}", lease: "1s");
+        // The faults last 5 seconds and must outlast the lease.
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(i => StartWorker($"n{i}", lease: "2500ms").ListensAsync()));
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Members <span class=\"count\">3</span>", "has led");
         using (var none = await dashboard.Http.GetAsync(new Uri("/scorecard.md", UriKind.Relative)))

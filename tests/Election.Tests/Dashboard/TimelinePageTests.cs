@@ -72,7 +72,7 @@ public sealed class TimelinePageTests : PageFacts
         Assert.Contains("at is &#x27;&lt;b&gt;&#x27;; allowed: a moment such as", page, StringComparison.Ordinal);
         Assert.Contains($"node-2 has led {Election} since", page, StringComparison.Ordinal);
 
-        static Uri Path(DateTimeOffset at) => new($"/?at={at.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}&election={Election}&range=1m", UriKind.Relative);
+        static Uri Path(DateTimeOffset at) => new($"/?at={at.UtcDateTime:s}Z&election={Election}&range=1m", UriKind.Relative);
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class InterruptedJobsTests
         DateTimeOffset? begun = null;
         var node = nodes.New("new", Every("job", 3600, () => begun = world.Clock.GetUtcNow()));
         var led = (await node.UntilLeadingAsync()).Since;
-        await world.UntilAsync(() => begun is not null, Hour, "it runs");
+        await world.UntilAsync(() => begun is not null, Hour, "it runs", step: TimeSpan.FromSeconds(1));
         Assert.InRange((begun!.Value - led).TotalSeconds, waits - 1, waits + 1);
         await world.PassAsync(TimeSpan.FromSeconds(1));
         var state = await nodes.StateAsync();

@@ -107,12 +107,12 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     public async Task A_job_with_a_scoped_service_is_made_anew_for_each_run_and_any_other_once(string environment)
     {
         using var host = await StartAsync("node-1", election => election.AddLeaderJob<WithContext>().AddLeaderJob<Counting>(), environment);
-        await Wait.UntilAsync(() => _journal.Lines.Count(l => l.StartsWith("run", StringComparison.Ordinal)) >= 4, "both run twice");
+        await Wait.UntilAsync(() => _journal.Lines.Count(l => l.StartsWith("run with", StringComparison.Ordinal)) >= 2, "the scoped job runs twice");
+        await _journal.UntilAsync("run 2 of one object");
         await host.StopAsync();
         var runs = _journal.Lines.Where(l => l.StartsWith("run with", StringComparison.Ordinal)).ToList();
         Assert.Equal(runs.Count, runs.Distinct().Count());
         Assert.Equal(runs.Count, _journal.Lines.Count(l => l.StartsWith("context disposed", StringComparison.Ordinal)) - 1);
-        Assert.Contains("run 2 of one object", _journal.Lines);
     }
 
     [Fact]

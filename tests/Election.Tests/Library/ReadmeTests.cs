@@ -28,6 +28,10 @@ public sealed partial class ReadmeTests
         global using Microsoft.Extensions.Logging;
         """;
 
+    /// <summary>Shared, so that the compiler reads the metadata of several hundred assemblies only once.</summary>
+    private static readonly Lazy<MetadataReference[]> s_references = new(() =>
+        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries).Select(path => MetadataReference.CreateFromFile(path))]);
+
     public static IEnumerable<object[]> All =>
         from page in new[] { "README.md", "docs/use.md" }
         from number in Enumerable.Range(0, Programs(page).Count)
@@ -45,8 +49,12 @@ public sealed partial class ReadmeTests
     public Task The_one_of_the_readme_leads_does_its_work_and_ends_when_it_is_told() => RunAsync("README.md", 0, async running =>
     {
         await Wait.UntilAsync(() => running.Output.Any(line => Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")), "it works");
-        running.Stop();
-        Assert.Equal(0, await running.EndAsync());
+        // Windows has no SIGTERM, so only the election is checked there.
+        if (!OperatingSystem.IsWindows())
+        {
+            running.Stop();
+            Assert.Equal(0, await running.EndAsync());
+        }
     });
 
     [Fact]
@@ -64,6 +72,7 @@ public sealed partial class ReadmeTests
 
     private static async Task RunAsync(string page, int number, Func<WorkerProcess, Task> use)
     {
+        Assert.SkipWhen(WorkerProcess.IsSelfContained, "Requires the dotnet host, which a self-contained build does not have.");
         // Beside the libraries that it uses, where the runtime looks for them.
         var program = Path.Combine(AppContext.BaseDirectory, $"shown-{Environment.ProcessId}-{Path.GetFileNameWithoutExtension(page)}.dll");
         using var folder = new LockFolder();
@@ -73,7 +82,7 @@ public sealed partial class ReadmeTests
                 Assert.Empty(Compile(Path.GetFileNameWithoutExtension(program), Programs(page)[number], file));
             var configuration = Path.Combine(AppContext.BaseDirectory, "Workers.runtimeconfig.json");
             var info = new ProcessStartInfo("dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\"") { WorkingDirectory = folder.Path };
-            await using var running = new WorkerProcess(info, [$"TMPDIR={folder.Path}"]);
+            await using var running = new WorkerProcess(info, folder.AsTempDirectory);
             await use(running);
         }
         finally
@@ -87,12 +96,10 @@ public sealed partial class ReadmeTests
 
     private static List<string> Compile(string name, string program, Stream into)
     {
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Select(path => MetadataReference.CreateFromFile(path));
         var compilation = CSharpCompilation.Create(
             name,
             [CSharpSyntaxTree.ParseText(Implicit), CSharpSyntaxTree.ParseText(program)],
-            references,
+            s_references.Value,
             new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
         // Types of several test assemblies may have one name, of which the program uses none.
         return [.. compilation.Emit(into).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error).Select(d => d.ToString())];

@@ -66,6 +66,8 @@ public sealed class TestElectionTests
         printer.HasPaper = true;
         await test.LeadAsync(host.GetElection("shop"), limit.Token);
         await Wait.UntilAsync(() => printer.Printed == 1, "it is printed");
+        // The next run is scheduled when the first one completes.
+        await host.GetElection("shop").WaitForJobAsync("report", limit.Token);
         clock.Advance(TimeSpan.FromHours(24));
         await Wait.UntilAsync(() => printer.Printed == 2, "it is printed again");
     }

@@ -11,7 +11,7 @@ public sealed class WaitForJobTests
     [Fact]
     public async Task In_a_rolling_update_the_leader_of_the_version_before_makes_way()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         await using var store = new InProcessStore();
         using var old = Build(store, "old", "v1");
         await old.StartAsync(limit.Token);
@@ -33,7 +33,7 @@ public sealed class WaitForJobTests
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddScoped<object>();
-        builder.AddElection("shop", o => (o.NodeId, o.LeaseDuration, o.Rehearses) = (node, TimeSpan.FromSeconds(1), false))
+        builder.AddElection("shop", o => (o.NodeId, o.LeaseDuration, o.Rehearses) = (node, TimeSpan.FromSeconds(3), false))
             .UseStore(store)
             .AddMigrations<object>((_, _) => Task.CompletedTask, version);
         return builder.Build();

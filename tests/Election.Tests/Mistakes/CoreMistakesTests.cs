@@ -6,6 +6,7 @@ using AspireElection.Tests.Stores.Quorum.Histories;
 namespace AspireElection.Tests.Mistakes;
 
 /// <summary>The checkers of the simulation are shown to fail: each of these mistakes is caught by one of them.</summary>
+[FullTier]
 [Collection(AloneOnTheCores.Name)]
 public sealed class CoreMistakesTests(ITestOutputHelper output)
 {
@@ -14,24 +15,24 @@ public sealed class CoreMistakesTests(ITestOutputHelper output)
 
     private const double SecondsForOne = 600;
 
-    /// <summary>To compile them takes minutes (<c>./test all</c>); a change that moves their place is told at once.</summary>
+    /// <summary>Compiling the mutants takes minutes; this reports within seconds which ones no longer match the source text.</summary>
     [Fact]
     public void Each_mistake_has_its_place_in_the_library() =>
         Assert.Empty(LibraryCompiler.Misplaced([.. CoreMistakes.All, .. SharedSessionMistakes.All, .. SimulatedStoreMistakes.OfRedis, .. SimulatedStoreMistakes.OfEtcd, .. SimulatedStoreMistakes.OfFiles, .. RaftMistakes.All]));
 
-    [Fact, FullTier]
+    [Fact]
     public void Each_mistake_in_the_core_is_caught() => Catch(CoreMistakes.All, string.Empty);
 
-    [Fact, FullTier]
+    [Fact]
     public void Each_mistake_with_shared_sessions_is_caught_by_a_history() => Catch(SharedSessionMistakes.All, nameof(StoreKind.Session));
 
-    [Fact, FullTier]
+    [Fact]
     public void Each_mistake_of_the_Redis_store_is_caught_by_a_history() => Catch(SimulatedStoreMistakes.OfRedis, nameof(StoreKind.Lease));
 
-    [Fact, FullTier]
+    [Fact]
     public void Each_mistake_of_the_etcd_store_is_caught_by_a_history() => Catch(SimulatedStoreMistakes.OfEtcd, nameof(StoreKind.Queue));
 
-    [Fact, FullTier]
+    [Fact]
     public void Each_mistake_of_the_file_store_is_caught_by_a_history() => Catch(SimulatedStoreMistakes.OfFiles, nameof(StoreKind.Folder));
 
     private void Catch(IReadOnlyList<Mistake> mistakes, string store) => MistakeHunt.Catch(output, mistakes, (world, mistake) =>

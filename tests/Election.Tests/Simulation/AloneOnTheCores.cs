@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation;
 
-/// <summary>What keeps all cores busy for seconds runs after the other tests, of which many wait for a real clock.</summary>
+/// <summary>Third-tier tests that saturate the cores or measure time, and therefore must not run beside other tests.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class AloneOnTheCores
 {

@@ -54,13 +54,13 @@ internal sealed class SimulatedWorld : SynchronizationContext
     }
 
     /// <summary>Waits in simulated time until the condition holds; fails after <paramref name="limit"/>.</summary>
-    public async Task UntilAsync(Func<bool> condition, TimeSpan limit, string what)
+    public async Task UntilAsync(Func<bool> condition, TimeSpan limit, string what, TimeSpan? step = null)
     {
         var end = Clock.Now + limit.Ticks;
         while (!condition())
         {
             Assert.True(Clock.Now < end, $"Not within {limit}: {what}");
-            await Task.Delay(TimeSpan.FromMilliseconds(1), Clock);
+            await Task.Delay(step ?? TimeSpan.FromMilliseconds(1), Clock);
         }
     }
 

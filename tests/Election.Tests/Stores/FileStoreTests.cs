@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
 
@@ -53,10 +54,10 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
+    [UnsupportedOSPlatform("windows")]
     public void The_default_folder_is_this_users_alone()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no Unix file modes.");
         var own = Path.Combine(Folder, "own");
         OwnFolder.Ensure(own);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(own));
@@ -65,8 +66,13 @@ public sealed class FileStoreTests : FolderFixture
         Assert.False(File.GetUnixFileMode(own).HasFlag(UnixFileMode.OtherWrite));
         var link = Directory.CreateSymbolicLink(Path.Combine(Folder, "link"), own).FullName;
         Assert.Contains($"'{link}' is a link", Assert.Throws<StoreUnavailableException>(() => OwnFolder.Ensure(link)).Message, StringComparison.Ordinal);
-        if (!Environment.IsPrivilegedProcess)
-            Assert.Contains("belongs to another user", Assert.Throws<StoreUnavailableException>(() => OwnFolder.Ensure("/usr")).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_default_folder_owned_by_another_user_is_refused()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && !Environment.IsPrivilegedProcess, "Requires Linux and a user other than root.");
+        Assert.Contains("belongs to another user", Assert.Throws<StoreUnavailableException>(() => OwnFolder.Ensure("/usr")).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -115,6 +121,7 @@ public sealed class FileStoreTests : FolderFixture
     [Fact]
     public async Task Waiters_stand_in_line_again_after_the_folder_was_wiped_and_are_told_again()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows cannot move a directory that contains an open file.");
         var store = NewStore();
         await Campaign(store, Stand("node-1", lease: TimeSpan.FromSeconds(3))).WaitAsync(Bound);
         var knowing = new Candidacy("jobs", new CandidateId("node-2", "x"), TimeSpan.FromSeconds(60))

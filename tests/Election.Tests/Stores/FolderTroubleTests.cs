@@ -6,7 +6,7 @@ using AspireElection.Timing;
 namespace AspireElection.Stores;
 
 /// <summary>A folder that cannot be used, a disk that is full: said in one line, and nothing is left behind.</summary>
-public sealed class FolderTroubleTests(ITestOutputHelper output) : FolderFixture
+public sealed class FolderTroubleTests : FolderFixture
 {
     [Fact]
     public void A_folder_that_this_user_may_not_write_is_named_in_one_line()
@@ -27,11 +27,12 @@ public sealed class FolderTroubleTests(ITestOutputHelper output) : FolderFixture
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), default));
     }
 
-    [Fact]
+    [Fact, IntegrationTier]
     public async Task A_full_disk_is_told_leaves_nothing_behind_and_costs_a_leader_nothing_once_there_is_room()
     {
-        if (!Mounted("size=128k"))
-            return;
+        Assert.SkipUnless(
+            OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess && Run("mount", "-t", "tmpfs", "-o", "size=128k", "none", Folder),
+            "Requires Linux and permission to mount a small tmpfs.");
         try
         {
             await using var store = new FileStore(Folder, BootClock.Instance);
@@ -86,14 +87,6 @@ public sealed class FolderTroubleTests(ITestOutputHelper output) : FolderFixture
         }
     }
 
-    private bool Mounted(string options)
-    {
-        var mounted = Environment.IsPrivilegedProcess && Run("mount", "-t", "tmpfs", "-o", options, "none", Folder);
-        if (!mounted)
-            output.WriteLine("Not run: this user may not mount a small disk.");
-        return mounted;
-    }
-
     private static bool Run(string command, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(command, arguments) { RedirectStandardError = true });
@@ -103,8 +96,9 @@ public sealed class FolderTroubleTests(ITestOutputHelper output) : FolderFixture
     /// <summary>The folder without write permission. Root may write everywhere: its thread is given the file rights of nobody for as long as this takes.</summary>
     private StoreUnavailableException AsOrdinaryUser(Action use)
     {
+        Assert.SkipWhen(Environment.IsPrivilegedProcess && !OperatingSystem.IsLinux(), "Only Linux lets one thread of a privileged process drop its file permissions.");
         Exception? thrown = null;
-        Assert.True(Run("chmod", "-R", "a-w", Folder));
+        SetWritable(false);
         var thread = new Thread(() =>
         {
             if (Environment.IsPrivilegedProcess)
@@ -113,8 +107,24 @@ public sealed class FolderTroubleTests(ITestOutputHelper output) : FolderFixture
         });
         thread.Start();
         Assert.True(thread.Join(Bound));
-        Assert.True(Run("chmod", "-R", "u+w", Folder));
+        SetWritable(true);
         return Assert.IsType<StoreUnavailableException>(thrown);
+    }
+
+    private void SetWritable(bool writable)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            Assert.Skip("Windows has no Unix file modes.");
+        }
+        else
+        {
+            foreach (var path in Directory.GetFileSystemEntries(Folder, "*", SearchOption.AllDirectories).Append(Folder))
+            {
+                var mode = File.GetUnixFileMode(path);
+                File.SetUnixFileMode(path, writable ? mode | UnixFileMode.UserWrite : mode & ~(UnixFileMode.UserWrite | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite));
+            }
+        }
     }
 
     /// <summary>Of the calling thread alone, which ends after it.</summary>

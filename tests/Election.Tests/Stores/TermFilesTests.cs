@@ -124,7 +124,9 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         var (renewals, takeovers, neither) = (0, 0, 0);
         var grant = leader.TryTake(leader.Look(), Stand("node-1"))!;
         using var together = new Barrier(2);
-        for (var round = 0; round < 400; round++)
+        var started = Clock.GetTimestamp();
+        // On a busy machine the scheduler can favor one side for hundreds of rounds.
+        for (var round = 0; round < 400 || ((renewals == 0 || takeovers == 0) && Clock.GetElapsedTime(started) < Bound); round++)
         {
             var silent = challenger.Look();
             var taking = Task.Factory.StartNew(() =>

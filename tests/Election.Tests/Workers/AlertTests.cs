@@ -10,6 +10,7 @@ public sealed class AlertTests
     [Fact]
     public async Task A_gap_longer_than_a_lease_is_told_once_by_the_leader_that_ended_it()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows requires a privilege to create a symbolic link, and cannot move a directory that is in use.");
         using var folder = new LockFolder();
         var election = $"alert-{Guid.NewGuid():N}";
         var counted = 0L;
@@ -24,7 +25,7 @@ public sealed class AlertTests
         Directory.CreateDirectory(disk);
         File.CreateSymbolicLink(locks, disk);
         await using var worker = await WorkerInProcess.StartAsync(
-            $"--lock-dir {locks} --lock-name {election} --node-id n1 --lease-duration 500ms");
+            $"--lock-dir \"{locks}\" --lock-name {election} --node-id n1 --lease-duration 2s");
         worker.Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
         await worker.LeadsAsync();
         await UntilRunsAsync(0);

@@ -7,9 +7,10 @@ namespace AspireElection.Workers;
 /// <summary>The demos, as a user sees them: every line that is promised, exit code 0, and nothing left behind.</summary>
 public sealed partial class DemoTests
 {
-    [Fact]
+    [Fact, IntegrationTier]
     public async Task Three_workers_elect_through_files_and_one_takes_over_from_a_leader_that_is_stopped()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no SIGTERM, so the demo kills its leader there.");
         using var temporary = new LockFolder();
         // What a user has set for other workers does not disturb the demo.
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}", "PORT=1", "NODE_PRIORITY=high", "RENEW_PERIOD=1h");
@@ -34,9 +35,10 @@ public sealed partial class DemoTests
         Assert.Empty(Directory.GetDirectories(temporary.Path, "election-demo-*"));
     }
 
-    [Fact]
+    [Fact, IntegrationTier]
     public async Task A_demo_that_is_interrupted_ends_its_workers()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Finds leftover processes through /proc.");
         using var temporary = new LockFolder();
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}");
         await Wait.UntilAsync(() => Speak(demo) == 3, "three workers speak");
@@ -47,7 +49,7 @@ public sealed partial class DemoTests
         Assert.DoesNotContain(Process.GetProcesses(), p => CommandLine(p.Id).Contains(folder, StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, IntegrationTier]
     public async Task Five_nodes_of_one_process_beat_acknowledge_and_take_over()
     {
         await using var demo = new WorkerProcess("demo fanout");
@@ -72,7 +74,7 @@ public sealed partial class DemoTests
         Assert.StartsWith("tricks is no demo; there are:", wrong.Errors[0], StringComparison.Ordinal);
         await using var help = new WorkerProcess("demo --help");
         Assert.Equal(0, await help.EndAsync());
-        Assert.Equal(Demo.HelpText().TrimEnd().Split('\n'), help.Output);
+        Assert.Equal(Demo.HelpText().TrimEnd().ReplaceLineEndings("\n").Split('\n'), help.Output);
     }
 
     private static int Index(IReadOnlyList<string> lines, string text)

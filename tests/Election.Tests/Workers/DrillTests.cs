@@ -16,8 +16,8 @@ public sealed class DrillTests : IDisposable
     [Fact]
     public async Task A_resign_by_an_operator_needs_the_token_and_the_leader()
     {
-        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir {_folder.Path} --node-id n1 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={Token}");
-        await using var second = await WorkerInProcess.StartAsync($"--lock-dir {_folder.Path} --node-id n2 --lease-duration 2s", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{_folder.Path}\" --node-id n1 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{_folder.Path}\" --node-id n2 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
         const string Resign = "/election/leader-election-demo/resign";
         await first.UntilMembersAsync(2);
 
@@ -92,10 +92,10 @@ public sealed class DrillTests : IDisposable
         await Wait.UntilAsync(async () => (await second.ElectionAsync()).GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null, "it sees the leader");
         Assert.Equal(drill == "pause" ? 409 : 202, await second.PostAsync($"{Drills}/{drill}?for=1ms", Token));
 
-        Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=2s", Token));
+        Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=6s", Token));
         await second.LeadsAsync();
         Assert.Equal(503, (await first.GetAsync("/leader")).Status);
-        Assert.Contains(first.Output.Lines, l => l.EndsWith("reason=expired", StringComparison.Ordinal));
+        await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.EndsWith("reason=expired", StringComparison.Ordinal)), "the first reports the expiry");
         await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.Contains("NEW LEADER n2", StringComparison.Ordinal)), "the first sees the second lead");
         await Wait.UntilAsync(async () => (await first.GetAsync("/health")).Status == 200, "it is well again");
     }
@@ -115,17 +115,18 @@ public sealed class DrillTests : IDisposable
     [Fact]
     public async Task A_kill_ends_the_process_without_a_resign()
     {
-        await using var worker = new WorkerProcess($"--node-id n1 --lock-dir {_folder.Path}", $"ELECTION_ADMIN_TOKEN={Token}");
-        await Wait.UntilAsync(() => worker.BecameLeader && worker.Address is not null, "it leads");
+        await using var worker = new WorkerProcess($"--node-id n1 --lock-dir \"{_folder.Path}\"", $"ELECTION_ADMIN_TOKEN={Token}");
+        await worker.ListensAsync();
+        await Wait.UntilAsync(() => worker.BecameLeader, "it leads");
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{worker.Address}{Drills}/kill");
         request.Headers.Authorization = new("Bearer", Token);
         using var answer = await http.SendAsync(request);
         Assert.Equal(202, (int)answer.StatusCode);
-        Assert.Equal(128 + 9, await worker.EndAsync());
+        Assert.Equal(OperatingSystem.IsWindows() ? -1 : 128 + Signal.Kill, await worker.EndAsync());
         Assert.DoesNotContain(worker.Output, l => l.Contains("LOST LEADERSHIP", StringComparison.Ordinal));
     }
 
     private Task<WorkerInProcess> StartAsync(string nodeId) => WorkerInProcess.StartAsync(
-        $"--lock-dir {_folder.Path} --node-id {nodeId} --lease-duration 1s", $"ELECTION_ADMIN_TOKEN={Token}");
+        $"--lock-dir \"{_folder.Path}\" --node-id {nodeId} --lease-duration 3s", $"ELECTION_ADMIN_TOKEN={Token}");
 }

@@ -9,8 +9,8 @@ public sealed class HttpTests
     public async Task Election_and_page_tell_the_leader_and_the_members()
     {
         using var folder = new LockFolder();
-        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} --node-id n1 --lease-duration 1s --priority 3");
-        await using var second = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n2 --lease-duration 1s --observer true");
+        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s --priority 3");
+        await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s --observer true");
         await second.UntilMembersAsync(2);
         await Wait.UntilAsync(async () => (await second.GetAsync("/")).Text != "I am a follower and there is no leader", "a leader is seen");
 
@@ -49,8 +49,8 @@ public sealed class HttpTests
     public async Task Jobs_are_the_same_on_every_node_and_say_why_they_are_skipped()
     {
         using var folder = new LockFolder();
-        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} --node-id n1 --lease-duration 1s");
-        await using var second = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path} --node-id n2 --lease-duration 1s");
+        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s");
+        await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s");
         await Wait.UntilAsync(async () => (await second.JsonAsync("/jobs"))[1].GetProperty("state").GetString() == "skipped: no database", "cache warming is skipped");
 
         var jobs = await second.JsonAsync("/jobs");
@@ -65,7 +65,7 @@ public sealed class HttpTests
     public async Task A_worker_without_its_store_says_so_and_still_answers()
     {
         using var folder = new LockFolder();
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir {folder.Path}/{new string('x', 300)} --lease-duration 100ms");
+        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir \"{Path.Combine(folder.Path, new string('x', 300))}\" --lease-duration 100ms");
         await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage lasts a lease");
 
         var (_, health) = await worker.GetAsync("/health");

@@ -15,7 +15,7 @@ public sealed class OwnAddressTests
     public async Task The_leader_is_known_by_the_address_that_it_was_given(string flag, string address)
     {
         using var folder = new LockFolder();
-        await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} {flag}");
+        await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" {flag}");
         var leader = (await worker.ElectionAsync()).GetProperty("leader");
         Assert.Equal(address.Replace("PORT", $"{worker.Http.BaseAddress!.Port}", StringComparison.Ordinal), leader.GetProperty("address").GetString());
     }
@@ -24,7 +24,7 @@ public sealed class OwnAddressTests
     public async Task A_node_that_listens_on_every_address_tells_that_of_its_host()
     {
         using var folder = new LockFolder();
-        await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path}", "ASPNETCORE_HTTP_PORTS=0");
+        await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\"", "ASPNETCORE_HTTP_PORTS=0");
         var told = new Uri((await worker.ElectionAsync()).GetProperty("leader").GetProperty("address").GetString()!);
         Assert.Equal(worker.Http.BaseAddress!.Port, told.Port);
         var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(i => i.GetIPProperties().UnicastAddresses).Select(a => a.Address).ToList();

@@ -22,11 +22,13 @@ public sealed class ProcessTests
     [Fact]
     public async Task A_folder_that_can_never_be_used_ends_the_start_with_2_and_one_line()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
-        await using var worker = new WorkerProcess("--lock-dir /proc/nope --node-id n1");
+        using var folder = new LockFolder();
+        var file = Path.Combine(folder.Path, "file");
+        await File.WriteAllTextAsync(file, "not a directory");
+        await using var worker = new WorkerProcess($"--lock-dir \"{file}\" --node-id n1");
         Assert.Equal(2, await worker.EndAsync());
-        Assert.StartsWith("--lock-dir is '/proc/nope': the election folder '/proc/nope/aspire-election' cannot be used: ", Assert.Single(worker.Errors), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"--lock-dir is '{file}': the election folder '{Path.Combine(file, "aspire-election")}' cannot be used: ", Assert.Single(worker.Errors), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -51,8 +53,7 @@ public sealed class ProcessTests
     [Fact]
     public async Task A_worker_takes_none_of_the_few_file_watchers_that_a_system_has()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has inotify.");
         await using var worker = new WorkerProcess("--store memory --node-id n1");
         await Wait.UntilAsync(() => worker.BecameLeader, "it leads");
         var open = new DirectoryInfo($"/proc/{worker.Id}/fd").EnumerateFiles().Select(f => f.LinkTarget ?? string.Empty).ToList();
@@ -60,11 +61,10 @@ public sealed class ProcessTests
         Assert.DoesNotContain("anon_inode:inotify", open);
     }
 
-    [Fact]
+    [Fact, IntegrationTier]
     public async Task A_worker_that_is_stopped_before_its_host_has_started_ends_in_order()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Reads the threads of the worker from /proc.");
         using var folder = new LockFolder();
         var flags = $"--store quorum --peers a=http://127.0.0.1:{FreePorts.Next()} --data-dir \"{folder.Path}\"";
         await using var first = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
@@ -82,34 +82,34 @@ public sealed class ProcessTests
         bool Waits()
         {
             process.Refresh();
-            if (process.TotalProcessorTime != used)
+            // A process that is starved of CPU uses none either, but its threads are runnable.
+            if (process.TotalProcessorTime != used || ThreadStats(second).Any(stat => !stat.Contains(") S ", StringComparison.Ordinal)))
                 (used, rests) = (process.TotalProcessorTime, Stopwatch.StartNew());
-            return rests.Elapsed > TimeSpan.FromMilliseconds(200) && HearsSignals(second);
+            return rests.Elapsed > TimeSpan.FromMilliseconds(200) && ThreadStats(second).Any(stat => stat.Contains("(.NET SigHandler", StringComparison.Ordinal));
         }
 
-        static bool HearsSignals(WorkerProcess worker) => Directory.GetDirectories($"/proc/{worker.Id}/task").Any(thread =>
+        static IEnumerable<string> ThreadStats(WorkerProcess worker) => Directory.GetDirectories($"/proc/{worker.Id}/task").Select(thread =>
         {
             try
             {
-                return File.ReadAllText(Path.Combine(thread, "comm")).StartsWith(".NET SigHandler", StringComparison.Ordinal);
+                return File.ReadAllText(Path.Combine(thread, "stat"));
             }
             catch (IOException)
             {
                 // It ended meanwhile.
-                return false;
+                return string.Empty;
             }
         });
     }
 
-    [Theory]
+    [Theory, IntegrationTier]
     // With standard input closed as well the numbers are those of a pipe of the runtime's, that of output its writable end.
     [InlineData(">&-")]
     [InlineData("<&- >&-")]
     [InlineData("<&- >&- 2>&-")]
     public async Task A_worker_whose_output_is_closed_leads_and_ends_as_any_other(string closed)
     {
-        if (!OperatingSystem.IsLinux())
-            return;
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Depends on how the runtime allocates file descriptors on Linux.");
         var port = FreePorts.Next();
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         await using (var worker = Start($"--store memory --port {port}"))
@@ -126,7 +126,7 @@ public sealed class ProcessTests
         Assert.Equal(0, await help.EndAsync());
 
         WorkerProcess Start(string flags) => new(new ProcessStartInfo(
-            "/bin/sh", ["-c", $"exec dotnet \"{Path.Combine(AppContext.BaseDirectory, "Workers.dll")}\" {flags} {closed}"]), []);
+            "/bin/sh", ["-c", $"exec dotnet \"$0\" {flags} {closed}", Path.Combine(AppContext.BaseDirectory, "Workers.dll")]), []);
 
         async Task<bool> LeadsAsync()
         {

@@ -6,6 +6,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Workers;
 
 /// <summary>How long a worker's process takes. Beside other tests a stopwatch would measure those.</summary>
+[FullTier]
 [Collection(AloneOnTheCores.Name)]
 public sealed class ProcessTimesTests
 {
@@ -33,6 +34,7 @@ public sealed class ProcessTimesTests
     [Fact]
     public async Task A_telemetry_endpoint_that_hangs_does_not_hold_up_the_end()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no SIGTERM.");
         // It takes connections and never answers.
         using var hung = new TcpListener(IPAddress.Loopback, 0);
         hung.Start();

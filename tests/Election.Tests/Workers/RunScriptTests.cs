@@ -4,9 +4,16 @@ using AspireElection.Tests.Mistakes;
 namespace AspireElection.Workers;
 
 /// <summary>What <c>./run</c> and <c>./test</c> refuse, and what they hand on to <c>dotnet</c>.</summary>
+[IntegrationTier]
 public sealed class RunScriptTests : IDisposable
 {
-    private readonly string _tools = Directory.CreateTempSubdirectory("election-tools-").FullName;
+    private readonly string _tools;
+
+    public RunScriptTests()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The scripts require bash.");
+        _tools = Directory.CreateTempSubdirectory("election-tools-").FullName;
+    }
 
     public void Dispose() => Directory.Delete(_tools, recursive: true);
 

@@ -5,6 +5,7 @@ using AspireElection.Tests.Core;
 namespace AspireElection.Workers;
 
 /// <summary>Which requests to a worker are among its traces.</summary>
+[Collection(ProcessWideListeners.Name)]
 public sealed class TracesTests
 {
     [Fact]
@@ -13,7 +14,7 @@ public sealed class TracesTests
         var seen = new ConcurrentBag<Activity>();
         using var listener = Spans.Listen(seen.Add, "Microsoft.AspNetCore");
         using var folder = new LockFolder();
-        await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir {folder.Path} --node-id n1");
+        await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1");
         var port = worker.Http.BaseAddress!.Port;
         foreach (var path in new[] { "/election", "/leader", "/health", "/alive", "/jobs" })
             await worker.GetAsync(path);

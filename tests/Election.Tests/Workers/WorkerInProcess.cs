@@ -34,7 +34,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     {
         var environment = variables.ToDictionary(v => v.Split('=', 2)[0], v => v.Split('=', 2)[1]);
         var (settings, problems, _) = SettingsReader.Read(
-            flags.Split(' ', StringSplitOptions.RemoveEmptyEntries), environment.GetValueOrDefault, _ => null);
+            SplitArguments(flags), environment.GetValueOrDefault, _ => null);
         Assert.Empty(problems);
         var worker = new WorkerInProcess(settings!);
         await worker._app.StartAsync();
@@ -100,6 +100,10 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         Http.Dispose();
         await Output.DisposeAsync();
     }
+
+    /// <summary>Splits at spaces outside double quotes, because the path of the temporary directory can contain spaces.</summary>
+    private static string[] SplitArguments(string flags) =>
+        [.. flags.Split('"').SelectMany((part, index) => index % 2 == 1 ? [part] : part.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
 }
 
 /// <summary>Standard output as a test sees it.</summary>

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Text;
+using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers;
 
@@ -8,7 +10,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
 {
     private const string Listening = "http://127.0.0.1:";
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentQueue<string> _output = new();
     private readonly ConcurrentQueue<string> _errors = new();
@@ -17,7 +19,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     /// <summary>Starts a worker by flags and variables (<c>NAME=value</c>).</summary>
     public WorkerProcess(string flags, params string[] variables)
-        : this(new ProcessStartInfo("dotnet", $"\"{System.IO.Path.Combine(AppContext.BaseDirectory, "Workers.dll")}\" {flags}"), variables)
+        : this(StartInfo("Workers", flags), variables)
     {
     }
 
@@ -27,6 +29,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
         _heard = heard;
         info.RedirectStandardOutput = true;
         info.RedirectStandardError = true;
+        // The default on Windows is the code page of the console.
+        info.StandardOutputEncoding = info.StandardErrorEncoding = Encoding.UTF8;
         foreach (var variable in variables.Select(v => v.Split('=', 2)))
             info.Environment[variable[0]] = variable[1];
         _process = Process.Start(info)!;
@@ -40,6 +44,9 @@ internal sealed class WorkerProcess : IAsyncDisposable
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
+
+    /// <summary>Whether the tests were published with their own runtime, as they are for Wine.</summary>
+    public static bool IsSelfContained { get; } = File.Exists(Path.Combine(AppContext.BaseDirectory, "System.Private.CoreLib.dll"));
 
     public int Id => _process.Id;
 
@@ -55,6 +62,19 @@ internal sealed class WorkerProcess : IAsyncDisposable
         : null;
 
     public bool BecameLeader => Output.Any(l => l.Contains("BECAME LEADER", StringComparison.Ordinal));
+
+    /// <summary>Describes how to start an application from the output directory of the tests.</summary>
+    public static ProcessStartInfo StartInfo(string application, string arguments)
+    {
+        var path = Path.Combine(AppContext.BaseDirectory, application);
+        var info = IsSelfContained
+            ? new ProcessStartInfo(OperatingSystem.IsWindows() ? $"{path}.exe" : path, arguments)
+            : new ProcessStartInfo("dotnet", $"\"{path}.dll\" {arguments}");
+        // A developer's shell may define PORT or DATABASE_URL for another application.
+        foreach (var setting in SettingsTable.All)
+            info.Environment.Remove(setting.Variable);
+        return info;
+    }
 
     /// <summary>Waits for the start alone, which on a busy machine takes longer than an election is given.</summary>
     public async Task ListensAsync()

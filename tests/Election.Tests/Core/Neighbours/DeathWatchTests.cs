@@ -12,11 +12,13 @@ namespace AspireElection.Neighbours;
 public sealed class DeathWatchTests : IDisposable
 {
     private readonly string _life = RandomNumberGenerator.GetHexString(LifeSocket.Length, lowercase: true);
-    private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+    private readonly Socket _socket;
     private readonly List<Process> _processes = [];
 
     public DeathWatchTests()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The library detects the exit of a local leader only on Linux.");
+        _socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         // Its folder is there once this process has a socket of its own.
         Assert.NotNull(LifeSocket.Name);
         // Under another name, which goes when the socket is closed here; what a killed process had stays.
@@ -110,8 +112,11 @@ public sealed class DeathWatchTests : IDisposable
         var parent = Start("sh", "-c", "sleep 600 & echo $!; exec sleep 600");
         var child = int.Parse((await parent.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
         Note(SeenProcess.Of(child));
+        // Until its exec, the shell would reap the child.
+        await Wait.UntilAsync(() => File.ReadAllText($"/proc/{parent.Id}/cmdline").StartsWith("sleep", StringComparison.Ordinal), "the shell has become sleep");
         using (var process = Process.GetProcessById(child))
             process.Kill();
+        await Wait.UntilAsync(() => File.ReadAllText($"/proc/{child}/stat").Contains(") Z ", StringComparison.Ordinal), "the child is a zombie");
         _socket.Dispose();
         Assert.True(await DeathWatch.HasEndedAsync(_life));
         Assert.True(Directory.Exists($"/proc/{child}"));

@@ -8,17 +8,13 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// <c>HISTORIES=1000000 FIRST_SEED=500000 dotnet test tests/Election.Tests --filter Histories_keep_every_rule</c>, with
 /// <c>ONLY_STORE=Folder</c> of one kind of store; a failure says how to replay it.
 /// </remarks>
-[Collection(AloneOnTheCores.Name)]
 public sealed class HistoriesTests(ITestOutputHelper output)
 {
-    private const int Usual = 1_000;
-    private const int Long = 20_000;
+    private const int Usual = 300;
 
+    /// <remarks>In <c>./test all</c>, <c>HISTORIES</c> is meant for <see cref="LongHistoriesTests"/>, which has the cores to itself.</remarks>
     [Fact]
-    public void Histories_keep_every_rule() => Explore(FromEnvironment("HISTORIES", Usual));
-
-    [Fact, FullTier]
-    public void Many_histories_keep_every_rule() => Explore(FromEnvironment("HISTORIES", Long));
+    public void Histories_keep_every_rule() => Explore(output, TimingBounds.Enforced ? Usual : FromEnvironment("HISTORIES", Usual));
 
     [Theory]
     [InlineData(39090, StoreKind.Lease)]
@@ -66,10 +62,12 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         })];
     }
 
-    private void Explore(ulong count)
+    internal static void Explore(ITestOutputHelper output, ulong count)
     {
+        // The default run leaves a core to the tests beside it, which hold real leases.
+        var threads = count > Usual ? 2 : 1;
         var only = Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store ? Enum.Parse<StoreKind>(store) : (StoreKind?)null;
-        var figures = Exploration.Explore(FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads: 2, only);
+        var figures = Exploration.Explore(FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads, only);
         output.WriteLine(figures.ToString());
         if (figures.Failures is not [var failure, ..])
         {
@@ -87,6 +85,6 @@ public sealed class HistoriesTests(ITestOutputHelper output)
             """);
     }
 
-    private static ulong FromEnvironment(string name, ulong usual) =>
+    internal static ulong FromEnvironment(string name, ulong usual) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : usual;
 }

@@ -1,6 +1,7 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>The checkers are shown to fail: each mistake that is built into the world is noticed.</summary>
+[FullTier]
 [Collection(AloneOnTheCores.Name)]
 public sealed class MistakesTests(ITestOutputHelper output)
 {

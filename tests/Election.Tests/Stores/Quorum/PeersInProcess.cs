@@ -2,7 +2,7 @@ using AspireElection.Timing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Stores.Quorum;
 
@@ -111,9 +111,10 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     private async Task ServeAsync(Uri address, QuorumStore store)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.WebHost.UseUrls(address.GetLeftPart(UriPartial.Authority));
-        builder.Logging.ClearProviders();
+        // The other builders read and watch configuration files, which is costly for the hundreds of servers of a test run.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddRoutingCore();
+        builder.WebHost.UseKestrelCore().UseUrls(address.GetLeftPart(UriPartial.Authority));
         var server = builder.Build();
         MapQuorum(server, store);
         _servers.Add(server);

@@ -8,7 +8,9 @@ public sealed class PeersTests
     private const string Election = "e";
 
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(1);
+
+    /// <summary>Short enough to wait for its expiry, and long enough for a few requests on a busy machine.</summary>
+    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(3);
 
     [Fact]
     public async Task Restarted_peers_know_the_ledger_and_take_no_leader_before_the_lease_that_they_promised_is_over()
@@ -29,9 +31,9 @@ public sealed class PeersTests
     public async Task Tokens_grow_although_every_data_folder_was_lost()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
-        var before = await Acquire(peers.Stores[0], "p1");
+        var before = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(1));
         await peers.RestartAsync(wiped: true);
-        Assert.True((await Acquire(peers.Stores[1], "p2")).Term.Token > before.Term.Token);
+        Assert.True((await Acquire(peers.Stores[1], "p2", TimeSpan.FromSeconds(1))).Term.Token > before.Term.Token);
     }
 
     [Fact]
@@ -60,11 +62,11 @@ public sealed class PeersTests
         var self = new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, 1);
         var none = await Assert.ThrowsAsync<StoreUnavailableException>(() => peers.Stores[0].HeartbeatAsync(self, default).AsTask());
         Assert.StartsWith("quorum: no majority: 1 of 3 peers reachable (p2, p3", none.Message, StringComparison.Ordinal);
-        var next = await Acquire(peers.Stores[1], "p2");
+        var next = await Acquire(peers.Stores[1], "p2", TimeSpan.FromSeconds(60));
         peers.Stores[0].IsCut = static () => false;
         await peers.Stores[0].HeartbeatAsync(self, default).AsTask().WaitAsync(Bound);
         Assert.Equal(RenewAnswer.Lost, await peers.Stores[0].RenewAsync(grant.Term, Lease, default).AsTask().WaitAsync(Bound));
-        Assert.Equal(RenewAnswer.Renewed, await peers.Stores[1].RenewAsync(next.Term, Lease, default).AsTask().WaitAsync(Bound));
+        Assert.Equal(RenewAnswer.Renewed, await peers.Stores[1].RenewAsync(next.Term, TimeSpan.FromSeconds(60), default).AsTask().WaitAsync(Bound));
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class UseQuorumTests
         builder.AddElection("jobs", options =>
         {
             options.NodeId = id;
-            options.LeaseDuration = TimeSpan.FromSeconds(2);
+            options.LeaseDuration = TimeSpan.FromSeconds(5);
         }).UseQuorum(Options(id, peers, folder));
         var app = builder.Build();
         var peer = app.Services.GetRequiredService<QuorumStore>();

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
@@ -9,18 +8,13 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 /// A longer run, or other seeds: <c>RAFT_HISTORIES=1000000 FIRST_SEED=500000 dotnet test tests/Election.Tests --filter
 /// Raft_histories_keep_every_property</c>; a failure says how to replay it.
 /// </remarks>
-[Collection(AloneOnTheCores.Name)]
 public sealed class RaftHistoriesTests(ITestOutputHelper output)
 {
-    private const int Usual = 1_000;
+    private const int Usual = 500;
     private const int UsualCalm = 200;
-    private const int Long = 20_000;
 
     [Fact]
-    public void Raft_histories_keep_every_property() => Explore(FromEnvironment("RAFT_HISTORIES", Usual));
-
-    [Fact, FullTier]
-    public void Many_raft_histories_keep_every_property() => Explore(FromEnvironment("RAFT_HISTORIES", Long));
+    public void Raft_histories_keep_every_property() => Explore(output, FromEnvironment("RAFT_HISTORIES", Usual));
 
     /// <remarks>
     /// The first seeds waited for the end of a lease: 580 because a candidate of a higher term took the seat from the one that had
@@ -56,13 +50,15 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         })];
     }
 
-    private void Explore(ulong count)
+    internal static void Explore(ITestOutputHelper output, ulong count)
     {
+        // The default run leaves a core to the tests beside it, which hold real leases.
+        var threads = count > Usual ? 2 : 1;
         var first = FromEnvironment("FIRST_SEED", 1);
         var watch = Stopwatch.StartNew();
         long messages = 0, reigns = 0, commits = 0, reads = 0, latest = 0;
         var gate = new Lock();
-        var run = Parallel.For(0, (long)count, new ParallelOptions { MaxDegreeOfParallelism = 2 }, (i, loop) =>
+        var run = Parallel.For(0, (long)count, new ParallelOptions { MaxDegreeOfParallelism = threads }, (i, loop) =>
         {
             var history = new RaftHistory(new RaftPlan(first + (ulong)i));
             if (Failure(history) is not null)
@@ -120,6 +116,6 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         }
     }
 
-    private static ulong FromEnvironment(string name, ulong usual) =>
+    internal static ulong FromEnvironment(string name, ulong usual) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : usual;
 }

@@ -6,6 +6,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
 /// <summary>The checkers of the histories are shown to fail: each of these mistakes is caught by one of them.</summary>
+[FullTier]
 [Collection(AloneOnTheCores.Name)]
 public sealed class RaftMistakesTests(ITestOutputHelper output)
 {
@@ -15,7 +16,7 @@ public sealed class RaftMistakesTests(ITestOutputHelper output)
     // Far more than any needs: on a busy machine the slowest take twenty times what they take alone.
     private const double SecondsForOne = 300;
 
-    [Fact, FullTier]
+    [Fact]
     public void Each_mistake_in_the_protocol_is_caught() => MistakeHunt.Catch(output, RaftMistakes.All, Search);
 
     /// <summary>Runs in the world of the mistake: <c>checker|seed|message</c>, or null.</summary>

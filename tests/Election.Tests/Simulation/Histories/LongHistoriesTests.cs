@@ -1,0 +1,10 @@
+namespace AspireElection.Tests.Simulation.Histories;
+
+/// <summary>Runs <see cref="HistoriesTests"/> with many more seeds.</summary>
+[FullTier]
+[Collection(AloneOnTheCores.Name)]
+public sealed class LongHistoriesTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void Many_histories_keep_every_rule() => HistoriesTests.Explore(output, HistoriesTests.FromEnvironment("HISTORIES", 20_000));
+}

@@ -1,0 +1,13 @@
+using AspireElection.Tests.Simulation;
+
+namespace AspireElection.Tests.Stores.Quorum.Histories;
+
+/// <summary>Runs <see cref="RaftHistoriesTests"/> with many more seeds.</summary>
+[FullTier]
+[Collection(AloneOnTheCores.Name)]
+public sealed class LongRaftHistoriesTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void Many_raft_histories_keep_every_property() =>
+        RaftHistoriesTests.Explore(output, RaftHistoriesTests.FromEnvironment("RAFT_HISTORIES", 20_000));
+}
