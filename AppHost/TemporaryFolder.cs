@@ -30,7 +30,7 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
         {
             Directory.Delete(path, recursive: true);
         }
-        catch (IOException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             // A worker that outlives the application for a moment may still write into it; the system clears its temporary folder.
         }

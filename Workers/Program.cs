@@ -18,6 +18,7 @@ internal static class Program
     public static async Task<int> Main(string[] arguments)
     {
         StandardStreams.LeaveClosed();
+        Terminal.UseUtf8();
         if (arguments is [Demo.Verb, .. var demo])
             return await Demo.RunAsync(demo);
         using var early = new EarlyStop();
@@ -27,7 +28,8 @@ internal static class Program
         using var lines = new LineWriter(output);
         try
         {
-            return await Build(settings, lines, election => election.Services.AddSingleton<IHostedService>(early)).RunToEndAsync(settings);
+            return await Build(settings, lines, election => election.Services.AddSingleton<IHostedService>(early).AddHostedService<StopOnEndOfInput>())
+                .RunToEndAsync(settings);
         }
         catch (StoreUnavailableException unusable)
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace AspireElection.AppHost.Servers;
@@ -10,7 +11,21 @@ internal static class LoopbackPort
     public static int Free() => TryBind(0) ?? throw new InvalidOperationException("No port of 127.0.0.1 is free.");
 
     /// <summary>The preferred port where it is free, else any free one.</summary>
-    public static int PreferredOrFree(int preferred) => TryBind(preferred) ?? Free();
+    public static int PreferredOrFree(int preferred) => (HasWildcardListener(preferred) ? null : TryBind(preferred)) ?? Free();
+
+    /// <summary>Windows and macOS allow a bind to 127.0.0.1 while another process listens on all addresses, and divert its local traffic.</summary>
+    private static bool HasWildcardListener(int port)
+    {
+        try
+        {
+            return !OperatingSystem.IsLinux() && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
+                .Any(listener => listener.Port == port && (listener.Address.Equals(IPAddress.Any) || listener.Address.Equals(IPAddress.IPv6Any)));
+        }
+        catch (NetworkInformationException)
+        {
+            return false; // The bind alone decides if the system does not list its listeners.
+        }
+    }
 
     private static int? TryBind(int port)
     {

@@ -10,7 +10,7 @@ internal sealed class DemoScreen(LineWriter lines, bool colours)
     private static readonly string[] Colours = ["36", "33", "35", "32", "34"];
 
     /// <summary>Whether somebody sees colours: at a terminal, unless NO_COLOR is set.</summary>
-    public static bool HasColours => !Console.IsOutputRedirected && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
+    public static bool HasColours => Terminal.SupportsColor && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
 
     /// <summary>What the demo itself has to say.</summary>
     public void Say(string text) => lines.Write(Painted($"▶ {text}", Bold));

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
 using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers.Demos;
@@ -27,6 +28,9 @@ internal sealed class DemoWorker : IDisposable
         _read = Task.WhenAll(ShowAsync(_process.StandardOutput), ShowAsync(_process.StandardError));
     }
 
+    /// <summary>How <see cref="Stop"/> reaches a worker, for display.</summary>
+    public static string StopSignal => OperatingSystem.IsWindows() ? "end of input" : "SIGTERM";
+
     public string Id => $"n{_number}";
 
     public int ProcessId => _process.Id;
@@ -44,7 +48,13 @@ internal sealed class DemoWorker : IDisposable
     public static DemoWorker Start(int number, string folder, DemoScreen screen)
     {
         var self = Environment.ProcessPath!;
-        var info = new ProcessStartInfo(self) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var info = new ProcessStartInfo(self) { RedirectStandardOutput = true, RedirectStandardError = true, StandardOutputEncoding = Encoding.UTF8 };
+        if (OperatingSystem.IsWindows())
+        {
+            info.RedirectStandardInput = true;
+            info.Environment[StopOnEndOfInput.Variable] = "1";
+        }
+
         if (Path.GetFileNameWithoutExtension(self) == "dotnet")
             info.ArgumentList.Add(typeof(DemoWorker).Assembly.Location);
         string[] flags = ["--store", "file", "--lock-dir", folder, "--node-id", $"n{number}", "--status-line", "true"];
@@ -56,13 +66,13 @@ internal sealed class DemoWorker : IDisposable
         return new DemoWorker(number, info, screen);
     }
 
-    /// <summary>Asks for an orderly end, as service managers do; systems without such a signal end it at once.</summary>
+    /// <summary>Requests a graceful shutdown: with SIGTERM, or on Windows by closing the worker's standard input.</summary>
     public void Stop()
     {
         if (_process.HasExited)
             return;
         if (OperatingSystem.IsWindows())
-            _process.Kill();
+            _process.StandardInput.Close();
         else
             _ = Kill(_process.Id, Terminate);
     }

@@ -28,7 +28,7 @@ internal static class FileDemo
             var leader = await (await Task.WhenAny(workers.Select(NextAsync)).WaitAsync(Limit, stopping));
             await Task.Delay(Scene, stopping);
 
-            screen.Say($"Stopping the leader {leader.Id}: SIGTERM to process {leader.ProcessId}.");
+            screen.Say($"Stopping the leader {leader.Id}: {DemoWorker.StopSignal} to process {leader.ProcessId}.");
             var stopped = DateTimeOffset.UtcNow;
             leader.Stop();
             var next = await (await Task.WhenAny(workers.Where(w => w != leader).Select(NextAsync)).WaitAsync(Limit, stopping));

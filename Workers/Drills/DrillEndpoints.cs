@@ -39,13 +39,13 @@ internal static class DrillEndpoints
             OfLeader(elections, name, leadership => For(duration, time =>
             {
                 drill.Pause(time);
-                return $"no renewals of term {leadership.Token} for {time.TotalSeconds:0.###} s\n";
+                return FormattableString.Invariant($"no renewals of term {leadership.Token} for {time.TotalSeconds:0.###} s\n");
             })));
         drills.MapPost("/cut", (string name, [FromQuery(Name = "for")] string? duration, Elections elections, Drill drill) =>
             OfMember(elections, name, _ => For(duration, time =>
             {
                 drill.Cut(time);
-                return $"cut off from the store for {time.TotalSeconds:0.###} s\n";
+                return FormattableString.Invariant($"cut off from the store for {time.TotalSeconds:0.###} s\n");
             })));
         drills.MapPost("/eligible", MakeEligibleAsync);
         drills.MapPost("/jobs/{job}/run", RunJob);

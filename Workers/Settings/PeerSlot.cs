@@ -21,6 +21,9 @@ internal static class PeerSlot
     public static string? Named(QuorumSettings quorum, GivenValue? given, List<string> problems)
     {
         var host = Environment.MachineName;
+        // Windows reports the computer name in upper case, however it was entered.
+        if (OperatingSystem.IsWindows() && !quorum.Cluster.Ids.Contains(host))
+            host = quorum.Cluster.Ids.FirstOrDefault(id => id.Equals(host, StringComparison.OrdinalIgnoreCase)) ?? host;
         if (given is null && (quorum.Cluster.Ids.Contains(host) || quorum.Cluster.Peers.Any(p => p.Value.IsLoopback)))
             return quorum.Cluster.Ids.Contains(host) ? host : null;
         if (given is null || !quorum.Cluster.Ids.Contains(given.Text))

@@ -2,6 +2,7 @@ using System.Globalization;
 using AspireElection.AspNetCore;
 using AspireElection.ServiceDefaults.Settings;
 using AspireElection.ServiceDefaults.Stores;
+using AspireElection.Workers.Output;
 
 namespace AspireElection.Workers.Settings;
 
@@ -52,7 +53,7 @@ internal sealed class SettingsReader
                 ? $"{lease.Source} is '{lease.Text}'"
                 : $"{SettingsTable.LeaseDuration.Flag} (by default) is {SettingsTable.LeaseDuration.Default}",
             StatusLine = Bool(SettingsTable.StatusLine) ?? !Console.IsOutputRedirected,
-            Colours = !Console.IsOutputRedirected && string.IsNullOrEmpty(environment("NO_COLOR")),
+            Colours = Terminal.SupportsColor && string.IsNullOrEmpty(environment("NO_COLOR")),
             Urls = urls,
             UrlsSource = quorum is not null && given is null ? SharedSettings.Peers.Flag! : urlsSource,
             Address = Parse(SettingsTable.Address, AnnouncedAddress.Parse, "host, host:port or http://host:port, such as 10.0.0.7"),

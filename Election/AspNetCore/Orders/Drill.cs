@@ -66,7 +66,7 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
         {
             var now = clock.GetTimestamp();
             if (now < timestamp)
-                throw new StoreUnavailableException($"this node is {what} by a drill, for another {clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s");
+                throw new StoreUnavailableException(FormattableString.Invariant($"this node is {what} by a drill, for another {clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
         }
     }
 }

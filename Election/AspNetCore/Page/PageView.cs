@@ -34,9 +34,9 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
         if (string.IsNullOrEmpty(told))
             return view;
         if (Moment(told) is not { } at || at.Year < 2000)
-            return view.With($"at is '{Shorten(told)}'; allowed: a moment such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, in UTC if nothing else is said");
+            return view.With(FormattableString.Invariant($"at is '{Shorten(told)}'; allowed: a moment such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, in UTC if nothing else is said"));
         if (at > now)
-            return view.With($"at is '{Shorten(told)}', a moment that has not come yet; it is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} now");
+            return view.With(FormattableString.Invariant($"at is '{Shorten(told)}', a moment that has not come yet; it is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} now"));
         return view with { At = at, Election = string.IsNullOrEmpty(election) ? null : election };
     }
 

@@ -11,7 +11,7 @@ internal static class DefaultNodeId
     /// </summary>
     public static string Of(Func<string, string?> environment)
     {
-        var host = environment("POD_NAME") is { } pod && ElectionOptionsValidator.IsName(pod) ? pod : Environment.MachineName;
+        var host = environment("POD_NAME") is { } pod && ElectionOptionsValidator.IsName(pod) ? pod : FromMachineName(Environment.MachineName);
         var attributes = environment("OTEL_RESOURCE_ATTRIBUTES")?.Split(',', StringSplitOptions.TrimEntries) ?? [];
         if (Array.Find(attributes, a => a.StartsWith(Instance, StringComparison.Ordinal)) is not { } attribute)
             return host;
@@ -19,6 +19,10 @@ internal static class DefaultNodeId
         var service = environment("OTEL_SERVICE_NAME") is { Length: > 0 } name ? name : host;
         return instance.Length > 0 && ElectionOptionsValidator.IsName($"{service}-{instance}") ? $"{service}-{instance}" : host;
     }
+
+    /// <summary>Replaces the characters that a node ID does not allow. A Windows computer name may contain letters of any script.</summary>
+    public static string FromMachineName(string name) =>
+        string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
 
     /// <summary>Where a pod is, as far as it was told: its namespace and its machine, such as <c>shop.machine-3</c>. Null outside Kubernetes.</summary>
     public static string? PlaceOf(Func<string, string?> environment)

@@ -71,7 +71,7 @@ internal sealed class JobRun(
         catch (Exception exception)
         {
             var trouble = exception is OperationCanceledException && late?.IsCancellationRequested == true
-                ? new TimeoutException($"it did not end within {limit!.Value.TotalSeconds:0.###} s, its time limit", exception)
+                ? new TimeoutException(FormattableString.Invariant($"it did not end within {limit!.Value.TotalSeconds:0.###} s, its time limit"), exception)
                 : exception;
             ElectionLog.JobFailed(logger, job.Name, leadership.Term.Election, leadership.Token, trouble);
             ElectionTelemetry.Fail(span, trouble);

@@ -76,9 +76,14 @@ public sealed record JobSchedule
         {
             throw new ArgumentException($"'{expression}' is no cron expression: {wrong.Message}", nameof(expression), wrong);
         }
-        catch (Exception wrong) when (wrong is TimeZoneNotFoundException or InvalidTimeZoneException)
+        catch (TimeZoneNotFoundException missing)
         {
-            throw new ArgumentException($"This machine knows no time zone '{timeZone}'; allowed: an IANA name such as Europe/Berlin", nameof(timeZone), wrong);
+            throw new ArgumentException(TimeZoneSupport.Detect().ExplainMissing(timeZone), nameof(timeZone), missing);
+        }
+        catch (InvalidTimeZoneException invalid)
+        {
+            throw new ArgumentException(
+                $"The system's data for the time zone '{timeZone}' is invalid: {invalid.Message} Check the ID, or reinstall the time zone data.", nameof(timeZone), invalid);
         }
     }
 

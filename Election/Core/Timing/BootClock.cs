@@ -35,7 +35,8 @@ public sealed partial class BootClock : TimeProvider
     {
         if (ClockId < 0)
             return base.GetTimestamp();
-        if (ClockGetTime(ClockId, out var time) != 0)
+        Timespec time;
+        if ((Environment.Is64BitProcess ? ClockGetTime(ClockId, out time) : ClockGetTime64(ClockId, out time)) != 0)
             throw new InvalidOperationException($"The clock {ClockId} of this system cannot be read.");
         return time.Seconds * NanosecondsPerSecond + time.Nanoseconds;
     }
@@ -44,10 +45,19 @@ public sealed partial class BootClock : TimeProvider
     [SuppressGCTransition]
     private static partial int ClockGetTime(int clock, out Timespec time);
 
-    [StructLayout(LayoutKind.Sequential)]
+    /// <summary>
+    /// In a 32-bit process, the layout that <c>clock_gettime</c> expects depends on the C library. This entry point has a 64-bit
+    /// <c>time_t</c> in both glibc 2.34 and musl 1.2, and .NET 10 does not run on earlier versions on 32-bit Arm.
+    /// </summary>
+    [LibraryImport("libc", EntryPoint = "__clock_gettime64")]
+    [SuppressGCTransition]
+    private static partial int ClockGetTime64(int clock, out Timespec time);
+
+    /// <summary>The nanoseconds are a C <c>long</c>. In a 32-bit process, four bytes of padding follow them.</summary>
+    [StructLayout(LayoutKind.Sequential, Size = 16)]
     private struct Timespec
     {
         public long Seconds;
-        public long Nanoseconds;
+        public nint Nanoseconds;
     }
 }

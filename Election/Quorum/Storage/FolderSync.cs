@@ -9,10 +9,12 @@ namespace AspireElection.Stores.Quorum.Storage;
 internal static partial class FolderSync
 {
     private const int ReadOnly = 0;
+    private const int MacFullSync = 51;
 
     public static void Flush(string folder)
     {
-        // Windows writes names through; elsewhere a folder is opened and flushed like a file, which .NET cannot do.
+        // NTFS journals a rename, and the flush in FrameFile.Open, which follows every rename, commits the journal.
+        // On Unix the directory itself must be flushed, and .NET cannot open a directory.
         if (OperatingSystem.IsWindows())
             return;
         var handle = Open(folder, ReadOnly);
@@ -20,6 +22,9 @@ internal static partial class FolderSync
             throw new IOException($"The folder '{folder}' cannot be opened (error {Marshal.GetLastPInvokeError()}).");
         try
         {
+            // On macOS, fsync leaves the data in the drive's cache. F_FULLFSYNC does not, but some file systems reject it.
+            if (OperatingSystem.IsMacOS() && Control(handle, MacFullSync) == 0)
+                return;
             if (Sync(handle) != 0)
                 throw new IOException($"The folder '{folder}' cannot be written to the disk (error {Marshal.GetLastPInvokeError()}).");
         }
@@ -48,6 +53,9 @@ internal static partial class FolderSync
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int Sync(int handle);
+
+    [LibraryImport("libc", EntryPoint = "fcntl")]
+    private static partial int Control(int handle, int command);
 
     [LibraryImport("libc", EntryPoint = "close")]
     private static partial int Close(int handle);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using AspireElection.Stores.Files;
 
 namespace AspireElection.Stores.Quorum.Storage;
 
@@ -32,7 +33,7 @@ internal sealed class FrameFile : IDisposable
     /// <exception cref="InvalidDataException">Something before its end is damaged; the message says where.</exception>
     public static FrameFile Open(string path, out IReadOnlyList<byte[]> frames, out long cutOff)
     {
-        var stream = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0);
+        var stream = SharedFile.Retry(() => new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0));
         try
         {
             var bytes = new byte[stream.Length];
@@ -75,14 +76,14 @@ internal sealed class FrameFile : IDisposable
     public static void Replace(string path, IEnumerable<byte[]> frames)
     {
         var temporary = path + ".new";
-        using (var stream = new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.None))
+        using (var stream = SharedFile.Retry(() => new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.None)))
         {
             foreach (var content in frames)
                 stream.Write(Frame(content));
             stream.Flush(flushToDisk: true);
         }
 
-        File.Move(temporary, path, overwrite: true);
+        SharedFile.Replace(temporary, path);
         FolderSync.Flush(Path.GetDirectoryName(path)!);
     }
 

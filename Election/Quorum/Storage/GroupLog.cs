@@ -1,3 +1,4 @@
+using AspireElection.Stores.Files;
 using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.Wire;
 
@@ -133,7 +134,7 @@ internal sealed class GroupLog : IDisposable
     /// <summary>A leader has; from now on this peer votes again.</summary>
     public void BroughtUpToDate()
     {
-        File.Delete(MarkPath);
+        SharedFile.Delete(MarkPath);
         FolderSync.Flush(Path.GetDirectoryName(_path)!);
         Forgotten = false;
     }
@@ -144,7 +145,7 @@ internal sealed class GroupLog : IDisposable
 
     private void Mark()
     {
-        using (var mark = new FileStream(MarkPath, FileMode.OpenOrCreate, FileAccess.Write))
+        using (var mark = SharedFile.Retry(() => new FileStream(MarkPath, FileMode.OpenOrCreate, FileAccess.Write)))
             mark.Flush(flushToDisk: true);
         FolderSync.Flush(Path.GetDirectoryName(_path)!);
     }

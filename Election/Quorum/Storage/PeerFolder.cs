@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using AspireElection.Stores.Files;
 
 namespace AspireElection.Stores.Quorum.Storage;
 
@@ -18,7 +19,7 @@ internal sealed class PeerFolder : IDisposable
         try
         {
             FolderSync.Create(Root);
-            _lock = new FileStream(Path.Combine(Root, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            _lock = SharedFile.Retry(() => new FileStream(Path.Combine(Root, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
         }
         catch (IOException failure) when (IsLocked(failure))
         {
@@ -36,7 +37,9 @@ internal sealed class PeerFolder : IDisposable
     public string Root { get; }
 
     /// <summary>Where many systems remove everything when they start.</summary>
-    public bool IsTemporary => Root.StartsWith(Path.TrimEndingDirectorySeparator(Path.GetTempPath()) + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+    public bool IsTemporary => Root.StartsWith(
+        Path.TrimEndingDirectorySeparator(Path.GetTempPath()) + Path.DirectorySeparatorChar,
+        OperatingSystem.IsLinux() ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase);
 
     public string LogOf(string election) => Path.Combine(Root, NameOf(election), "log");
 

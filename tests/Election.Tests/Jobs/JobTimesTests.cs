@@ -107,7 +107,7 @@ public sealed class JobTimesTests
     [Theory]
     [InlineData("0 25 * * *", "UTC", "'0 25 * * *' is no cron expression: ")]
     [InlineData("often", "UTC", "'often' is no cron expression: ")]
-    [InlineData("0 2 * * *", "Europe/Atlantis", "This machine knows no time zone 'Europe/Atlantis'")]
+    [InlineData("0 2 * * *", "Europe/Atlantis", "The time zone 'Europe/Atlantis' was not found")]
     public void What_is_no_time_is_refused(string expression, string zone, string says) =>
         Assert.StartsWith(says, Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression, zone)).Message, StringComparison.Ordinal);
 

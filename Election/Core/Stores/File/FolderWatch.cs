@@ -94,7 +94,7 @@ internal sealed class FolderWatch
             watcher.EnableRaisingEvents = true;
             _watcher = watcher;
         }
-        catch (Exception none) when (none is IOException or ArgumentException)
+        catch (Exception none) when (none is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // No watcher left in the system, or no folder any more: looking from time to time has to do.
         }

@@ -27,6 +27,9 @@ internal interface ISeatFolder
 
     ValueTask DeleteAsync(string name);
 
+    /// <summary>Deletes a file that does no harm if it stays. Skips the file if another process prevents its deletion.</summary>
+    ValueTask DeleteObsoleteAsync(string name) => DeleteAsync(name);
+
     /// <summary>Calls whenever something may have changed that concerns who waits or observes; some changes are not told.</summary>
     IDisposable Listen(Action changed);
 

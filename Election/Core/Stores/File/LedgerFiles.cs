@@ -42,7 +42,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
             var newest = Names(DocumentExtension).OrderByDescending(name => name.Token).FirstOrDefault();
             if (newest == default)
                 return new LedgerDocument([], []);
-            if (StoreFolder.TryRead(FileOf(newest, DocumentExtension)) is { } text)
+            if (SharedFile.TryRead(FileOf(newest, DocumentExtension)) is { } text)
                 return Parse(newest, text);
             if (attempt == ReadAttempts)
                 throw new IOException($"The ledger in '{path}' vanishes while it is read.");
@@ -119,10 +119,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
     {
         Directory.CreateDirectory(path);
         var fence = FileOf(own, FenceExtension);
-        using (new FileStream(fence, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete))
-        {
-        }
-
+        SharedFile.Retry(() => File.OpenHandle(fence, FileMode.OpenOrCreate, FileAccess.Write, SharedFile.Unrestricted).Dispose());
         try
         {
             Pass(term, own);
@@ -130,7 +127,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         catch (StaleTermException)
         {
             // Of two holders of one token, both refused, none may keep the other out for ever.
-            File.Delete(fence);
+            SharedFile.Delete(fence);
             throw;
         }
     }
@@ -149,7 +146,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         foreach (var extension in (string[])[DocumentExtension, FenceExtension])
         {
             foreach (var old in Names(extension).Where(name => name.Token < token))
-                File.Delete(FileOf(old, extension));
+                SharedFile.DeleteUnlessBusy(FileOf(old, extension));
         }
     }
 

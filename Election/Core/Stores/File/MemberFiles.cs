@@ -30,7 +30,7 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
             Directory.CreateDirectory(path);
             var file = FileOf(self.Id);
             var now = clock.GetUtcNow();
-            var joined = Parse(StoreFolder.TryRead(file))?.Joined ?? now;
+            var joined = Parse(SharedFile.TryRead(file))?.Joined ?? now;
             var member = self with { Joined = joined, LastHeartbeat = now };
             folder.Replace(file, JsonSerializer.Serialize(member, FileJson.Default.Member));
         }
@@ -52,7 +52,7 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
         lock (_gate)
         {
             if (Directory.Exists(path))
-                File.Delete(FileOf(id));
+                SharedFile.Delete(FileOf(id));
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
             Look();
             var stale = _silent.For(nodeTimeout);
             foreach (var name in stale.Keys)
-                File.Delete(Path.Combine(path, name));
+                SharedFile.Delete(Path.Combine(path, name));
             return stale.Count;
         }
     }
@@ -78,7 +78,7 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
             if (!_read.TryGetValue(name, out var file) || file.Written != written || file.Length != length || !file.WasOld)
             {
                 var wasOld = FilesClock.GetUtcNow().UtcDateTime - written > Tick;
-                if (StoreFolder.TryRead(info.FullName) is not { } text)
+                if (SharedFile.TryRead(info.FullName) is not { } text)
                     continue;
                 file = new MemberFile(written, length, wasOld, text, Parse(text));
             }

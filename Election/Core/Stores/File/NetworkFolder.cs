@@ -6,10 +6,19 @@ namespace AspireElection.Stores.Files;
 internal static class NetworkFolder
 {
     /// <summary>As the system calls the type: <c>nfs</c>, <c>nfs4</c>, <c>smb2</c> and so on.</summary>
-    private static readonly string[] Types = ["nfs", "smb", "cifs", "afs", "ncp", "coda"];
+    private static readonly string[] Types = ["nfs", "smb", "cifs", "afs", "afp", "webdav", "ncp", "coda"];
 
     /// <summary>Whether a file system of this type belongs to another machine.</summary>
     public static bool Is(string type) => Types.Any(t => type.StartsWith(t, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Whether a full Windows path is a UNC path or is on a mapped network drive.</summary>
+    public static bool IsWindowsShare(string path, Func<string, DriveType> driveTypeOf) => path switch
+    {
+        // A device path such as \\?\C:\data starts like a UNC path, but names a drive.
+        ['\\', '\\', '?' or '.', '\\', _, ':', ..] => driveTypeOf(path[4..]) == DriveType.Network,
+        ['\\', '\\', ..] => true,
+        _ => driveTypeOf(path) == DriveType.Network,
+    };
 
     /// <summary>The type of the file system of a folder, or of what there is above it; empty where the system does not tell.</summary>
     public static string TypeOf(string folder)
@@ -17,7 +26,7 @@ internal static class NetworkFolder
         try
         {
             if (OperatingSystem.IsWindows())
-                return folder.StartsWith(@"\\", StringComparison.Ordinal) || new DriveInfo(folder).DriveType == DriveType.Network ? "smb" : string.Empty;
+                return IsWindowsShare(folder, path => new DriveInfo(path).DriveType) ? "smb" : string.Empty;
             var there = folder;
             while (!Directory.Exists(there) && Path.GetDirectoryName(there) is { } above)
                 there = above;

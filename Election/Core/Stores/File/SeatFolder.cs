@@ -11,16 +11,16 @@ internal sealed class SeatFolder(string election, StoreFolder folder, Func<Folde
 
     public ValueTask<bool> ExistsAsync(string name) => Do(() => File.Exists(PathOf(name)));
 
-    public ValueTask<string?> ReadAsync(string name) => Do(() => StoreFolder.TryRead(PathOf(name)));
+    public ValueTask<string?> ReadAsync(string name) => Do(() => SharedFile.TryRead(PathOf(name)));
 
     public ValueTask<ISeatFile?> CreateAsync(string name, bool locked) => Do<ISeatFile?>(() =>
     {
         Directory.CreateDirectory(_path);
         try
         {
-            return new OpenFile(folder, locked
+            return new OpenFile(folder, SharedFile.Retry(() => locked
                 ? new FileStream(PathOf(name), FileMode.CreateNew, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose)
-                : new FileStream(PathOf(name), FileMode.CreateNew, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, 0));
+                : new FileStream(PathOf(name), FileMode.CreateNew, FileAccess.Write, SharedFile.Unrestricted, 0)));
         }
         catch (IOException) when (File.Exists(PathOf(name)))
         {
@@ -32,7 +32,7 @@ internal sealed class SeatFolder(string election, StoreFolder folder, Func<Folde
     {
         try
         {
-            using var free = new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, FileShare.Read);
+            using var free = new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, SharedFile.Unrestricted);
             return false;
         }
         catch (FileNotFoundException)
@@ -49,7 +49,9 @@ internal sealed class SeatFolder(string election, StoreFolder folder, Func<Folde
 
     public ValueTask ReplaceAsync(string name, string text) => folder.Do(() => folder.Replace(PathOf(name), text));
 
-    public ValueTask DeleteAsync(string name) => folder.Do(() => File.Delete(PathOf(name)));
+    public ValueTask DeleteAsync(string name) => folder.Do(() => SharedFile.Delete(PathOf(name)));
+
+    public ValueTask DeleteObsoleteAsync(string name) => folder.Do(() => SharedFile.DeleteUnlessBusy(PathOf(name)));
 
     public IDisposable Listen(Action changed)
     {

@@ -78,27 +78,13 @@ internal sealed class StoreFolder
                     stream.Flush(flushToDisk: true);
             }
 
-            File.Move(temporary, path, overwrite: true);
+            SharedFile.Replace(temporary, path);
         }
-        catch (IOException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // A full disk: each attempt of a leader to renew would leave a file that keeps it full.
-            File.Delete(temporary);
+            // Otherwise every failed renewal would leave a file behind, and keep a full disk full.
+            SharedFile.DeleteUnlessBusy(temporary);
             throw;
-        }
-    }
-
-    /// <summary>A file's content; null when there is no such file.</summary>
-    public static string? TryRead(string path)
-    {
-        try
-        {
-            return File.ReadAllText(path);
-        }
-        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
-        {
-            // Removed between listing and reading, which is as if it had not been listed.
-            return null;
         }
     }
 
@@ -107,7 +93,7 @@ internal sealed class StoreFolder
     {
         try
         {
-            return [.. Directory.EnumerateFiles(folder, "*" + extension).Select(path => Path.GetFileName(path))];
+            return SharedFile.Retry(() => Directory.EnumerateFiles(folder, "*" + extension).Select(path => Path.GetFileName(path)).ToList());
         }
         catch (DirectoryNotFoundException)
         {
@@ -155,7 +141,7 @@ internal sealed class StoreFolder
         foreach (var path in Directory.EnumerateFiles(_temporary))
         {
             if (File.GetLastWriteTimeUtc(path) < oldest)
-                File.Delete(path);
+                SharedFile.DeleteUnlessBusy(path);
         }
     }
 }

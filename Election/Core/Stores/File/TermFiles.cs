@@ -177,7 +177,7 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
     private async ValueTask RemoveBelowAsync(long number)
     {
         foreach (var old in (await NumbersAsync()).Where(n => n < number))
-            await folder.DeleteAsync(NameOf(old));
+            await folder.DeleteObsoleteAsync(NameOf(old));
     }
 
     /// <summary>Asks for the very next as well: a listing may be disturbed by files that come and go meanwhile.</summary>

@@ -45,7 +45,7 @@ internal sealed class WaitingLine(ISeatFolder folder)
         if (await folder.IsLockedAsync(name))
             return true;
         if (await folder.ExistsAsync(name))
-            await folder.DeleteAsync(name);
+            await folder.DeleteObsoleteAsync(name);
         return false;
     }
 
