@@ -69,7 +69,14 @@ public sealed class TestElectionTests
         // The next run is scheduled when the first one completes.
         await host.GetElection("shop").WaitForJobAsync("report", limit.Token);
         clock.Advance(TimeSpan.FromHours(24));
-        await Wait.UntilAsync(() => printer.Printed == 2, "it is printed again");
+        await Wait.UntilAsync(
+            () =>
+            {
+                // If the scheduler created its timer just after the jump, the timer fires only when the clock moves on.
+                clock.Advance(TimeSpan.FromMilliseconds(100));
+                return printer.Printed == 2;
+            },
+            "it is printed again");
     }
 
     [Fact]

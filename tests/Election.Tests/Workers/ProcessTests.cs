@@ -25,10 +25,11 @@ public sealed class ProcessTests
         using var folder = new LockFolder();
         var file = Path.Combine(folder.Path, "file");
         await File.WriteAllTextAsync(file, "not a directory");
-        await using var worker = new WorkerProcess($"--lock-dir \"{file}\" --node-id n1");
+        var path = Path.Combine(file, "locks");
+        await using var worker = new WorkerProcess($"--lock-dir \"{path}\" --node-id n1");
         Assert.Equal(2, await worker.EndAsync());
         Assert.StartsWith(
-            $"--lock-dir is '{file}': the election folder '{Path.Combine(file, "aspire-election")}' cannot be used: ", Assert.Single(worker.Errors), StringComparison.Ordinal);
+            $"--lock-dir is '{path}': the election folder '{Path.Combine(path, "aspire-election")}' cannot be used: ", Assert.Single(worker.Errors), StringComparison.Ordinal);
     }
 
     [Fact]
