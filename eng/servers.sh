@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Finds Redis and PostgreSQL (or the servers that are named, or the browser of the tests), or unpacks the distribution's
-# packages into the per-user cache: no root, nothing started, nothing installed. For ./run, and for the tests, which start it
+# packages into the per-user cache: no root, nothing started, nothing installed (except Wine). For ./run, and for the tests, which start it
 # where they miss something. AppHost/Servers/ServerExecutable.cs looks in the same places, and for the browser
 # tests/Dashboard.Tests/Browsing/Chromium.cs.
-#   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium]
+#   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [wine]
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -25,6 +25,7 @@ is_there() {
         postgres) installed_postgres ;;
         etcd) command -v etcd > /dev/null && command -v etcdctl > /dev/null ;;
         pgbouncer) command -v pgbouncer > /dev/null ;;
+        wine) command -v wine > /dev/null && command -v wineserver > /dev/null ;;
         chromium) command -v chromium > /dev/null || command -v chromium-browser > /dev/null || command -v google-chrome > /dev/null ;;
     esac
 }
@@ -188,6 +189,16 @@ FONTS
     "$tree/bin/chromium" --no-sandbox --version | indent
 }
 
+# Wine finds its loader, server and data by absolute paths and has about a hundred dependencies, so it is installed, not unpacked.
+install_wine() {
+    [ "$(uname -m)" = x86_64 ] || fail 'the Windows tests run x64 programs, which needs an x86-64 machine'
+    [ "$(id -u)" = 0 ] || fail 'installing it needs root: sudo apt-get install --no-install-recommends wine wine64'
+    step 'Wine is not installed: installing wine and wine64 (about 200 MB, once)'
+    apt-get -o Acquire::Retries=2 update 2>&1 | indent || :
+    DEBIAN_FRONTEND=noninteractive apt-get -o Acquire::Retries=2 -o DPkg::Lock::Timeout=120 install -y --no-install-recommends wine wine64 2>&1 | indent ||
+        fail 'apt-get could not install it: sudo apt-get install --no-install-recommends wine wine64'
+}
+
 set_up() {
     local server=$1
     is_there "$server" && return
@@ -199,6 +210,10 @@ set_up() {
     esac
     if ! command -v apt-get > /dev/null || ! command -v dpkg-deb > /dev/null; then
         fail "this system has no apt-get to fetch it with; install $get with its own package manager"
+    fi
+    if [ "$server" = wine ]; then
+        install_wine
+        return
     fi
     work=$(mktemp -d "$cache/unpack.XXXXXX") || return 1
     tree=$work/$server

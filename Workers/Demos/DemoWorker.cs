@@ -97,9 +97,13 @@ internal sealed class DemoWorker : IDisposable
         _process.Dispose();
     }
 
-    private async Task ShowAsync(StreamReader lines)
+    /// <summary>On Windows, reading a child's pipe blocks a thread. The six pipes of the demo would starve the thread pool.</summary>
+    private Task ShowAsync(StreamReader lines) =>
+        Task.Factory.StartNew(() => Show(lines), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private void Show(StreamReader lines)
     {
-        while (await lines.ReadLineAsync() is { } line)
+        while (lines.ReadLine() is { } line)
         {
             _screen.Line(_number, line);
             if (line.Contains("BECAME LEADER", StringComparison.Ordinal))

@@ -24,6 +24,14 @@ public sealed class FileConformance : StoreConformance<FileStore>
 
     private Task WipeAsync()
     {
+        if (OperatingSystem.IsWindows())
+        {
+            // Windows does not rename a directory that is watched or contains an open file, and waiters keep their files open.
+            foreach (var file in Directory.GetFiles(_directory, "*", SearchOption.AllDirectories).Where(f => Path.GetExtension(f) != WaitingLine.Extension))
+                SharedFile.Delete(file);
+            return Task.CompletedTask;
+        }
+
         // In one step: who waits puts its file into the folder again at once.
         Directory.Move(Path.Combine(_directory, "aspire-election"), Path.Combine(_directory, $"wiped-{++_wipes}"));
         return Task.CompletedTask;
@@ -32,6 +40,7 @@ public sealed class FileConformance : StoreConformance<FileStore>
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        Directory.Delete(_directory, recursive: true);
+        // Cancelled campaigns close their files asynchronously, and Windows does not delete a waiter's open file.
+        SharedFile.Retry(() => Directory.Delete(_directory, recursive: true));
     }
 }

@@ -1,0 +1,136 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Reflection;
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using AspireElection.Platforms;
+using AspireElection.Stores.Tests.Deployment;
+using AspireElection.Tests.Mistakes;
+
+namespace AspireElection.Stores.Tests.Windows;
+
+/// <summary>The library on the Windows runtime. Wine enforces the file sharing rules of Windows, but it is not Windows.</summary>
+public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
+{
+    [Fact]
+    public async Task The_file_store_passes_its_conformance_and_file_sharing_tests()
+    {
+        await wine.RequireAsync();
+        Type[] classes = [typeof(FileConformance), typeof(SharedFileTests)];
+        var report = Path.Combine(wine.Scratch, "results.xml");
+
+        using var runner = wine.Start(
+            Command.Built("Election.Tests"),
+            [.. classes.SelectMany(type => new[] { "-class", type.FullName! }), "-trait-", "Run=all", "-xml", Wine.WindowsPath(report)],
+            ("TIMING_BOUNDS", "0"));
+
+        Assert.True(await runner.WaitForExitAsync() == 0, runner.Output);
+        var results = XDocument.Load(report).Descendants("test").ToLookup(test => (string?)test.Attribute("result"), test => (string?)test.Attribute("method"));
+        var expected = classes.SelectMany(type => type.GetMethods())
+            .Where(method => method.IsDefined(typeof(FactAttribute)) && !method.IsDefined(typeof(FullTierAttribute)))
+            .Select(method => method.Name);
+        Assert.Empty(expected.Except(results["Pass"]).Except(results["Skip"]));
+        // A few cases do not apply to the file store or to Wine.
+        Assert.True(results["Skip"].Count() * 10 < results["Pass"].Count(), runner.Output);
+        // This test is skipped on every other runtime.
+        Assert.Contains(nameof(SharedFileTests.Windows_accepts_the_layout_of_the_rename_request), results["Pass"]);
+    }
+
+    [Fact]
+    public async Task The_first_program_of_the_README_elects_one_leader_and_fails_over_when_it_is_killed()
+    {
+        await wine.RequireAsync();
+        var program = await BuildReadmeProgramAsync();
+        using WindowsProcess first = wine.Start(program, []), second = wine.Start(program, []), third = wine.Start(program, []);
+        WindowsProcess[] nodes = [first, second, third];
+        await Task.WhenAll(nodes.Select(node => node.WaitForOutputAsync("Application started")));
+
+        await UntilAsync(() => JobRuns().Count >= 2, "a leader runs the job twice");
+        var (leader, token) = JobRuns()[^1];
+        leader.Kill();
+        await UntilAsync(() => JobRuns().Count(run => run.Node != leader && run.Token > token) >= 2, "another node runs the job twice");
+
+        // Two leaders would share a token, or run the job alternately under different tokens.
+        var runs = JobRuns();
+        Assert.All(runs.GroupBy(run => run.Token), term => Assert.Single(term.DistinctBy(run => run.Node)));
+        Assert.Equal(runs.Select(run => run.Token).Order(), runs.Select(run => run.Token));
+
+        Task UntilAsync(Func<bool> condition, string what) =>
+            Wait.UntilAsync(condition, what, () => string.Join("\n\n", nodes.Select(node => node.Output)), WindowsProcess.Timeout);
+
+        List<(WindowsProcess Node, long Token)> JobRuns() =>
+        [
+            .. from node in nodes
+               from line in node.Lines
+               let match = FencingToken().Match(line.Text)
+               where match.Success
+               orderby line.ReceivedAt
+               select (node, long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)),
+        ];
+    }
+
+    [Fact]
+    public async Task NightlyJob_resolves_its_IANA_time_zone_and_starts_when_ICU_is_available()
+    {
+        await wine.RequireAsync();
+        using var database = new TcpListener(IPAddress.Loopback, 0);
+        using var sample = StartNightlyJob(database, Wine.WithIcu);
+
+        await sample.WaitForOutputAsync("Application started");
+    }
+
+    [Theory]
+    [InlineData("DOTNET_SYSTEM_GLOBALIZATION_INVARIANT", "globalization-invariant mode")]
+    [InlineData("DOTNET_SYSTEM_GLOBALIZATION_USENLS", "ICU is not loaded")]
+    public async Task NightlyJob_names_the_cause_when_it_cannot_resolve_its_time_zone(string variable, string cause)
+    {
+        await wine.RequireAsync();
+        using var database = new TcpListener(IPAddress.Loopback, 0);
+        using var sample = StartNightlyJob(database, (variable, "1"));
+
+        await sample.WaitForOutputAsync(cause);
+
+        Assert.Contains("The time zone 'Europe/Berlin' was not found", sample.Output);
+    }
+
+    [GeneratedRegex(@"fencing token is (\d+)")]
+    private static partial Regex FencingToken();
+
+    [GeneratedRegex("```csharp\n(.*?)```", RegexOptions.Singleline)]
+    private static partial Regex CodeBlock();
+
+    /// <summary>The sample starts without a response from its database, so a listener stands in for PostgreSQL.</summary>
+    private WindowsProcess StartNightlyJob(TcpListener database, (string, string) variable)
+    {
+        database.Start();
+        var connection = $"Host=127.0.0.1;Port={((IPEndPoint)database.LocalEndpoint).Port};Username=shop";
+        return wine.Start(Command.Built("NightlyJob"), [], ("ConnectionStrings__shop", connection), variable);
+    }
+
+    /// <summary>References the assemblies that are already built, so the checkout's build output stays untouched.</summary>
+    private async Task<string> BuildReadmeProgramAsync()
+    {
+        var directory = Directory.CreateDirectory(Path.Combine(wine.Scratch, "readme")).FullName;
+        var readme = await File.ReadAllTextAsync(Path.Combine(SourceFolder.Root, "README.md"));
+        await File.WriteAllTextAsync(Path.Combine(directory, "Program.cs"), CodeBlock().Match(readme).Groups[1].Value);
+        await File.WriteAllTextAsync(Path.Combine(directory, "Shop.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+                <UseAppHost>false</UseAppHost>
+                <RunAnalyzers>false</RunAnalyzers>
+                <StaticWebAssetsEnabled>false</StaticWebAssetsEnabled>
+              </PropertyGroup>
+              <ItemGroup>
+                <Reference Include="{AppContext.BaseDirectory}AspireElection.Core.dll;{AppContext.BaseDirectory}Cronos.dll" />
+              </ItemGroup>
+            </Project>
+            """);
+        var output = Path.Combine(directory, "out");
+        await Command.SucceedAsync("dotnet", ["build", directory, "--output", output, "--disable-build-servers"]);
+        return Path.Combine(output, "Shop.dll");
+    }
+}

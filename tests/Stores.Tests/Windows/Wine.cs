@@ -1,0 +1,133 @@
+using System.Diagnostics;
+using System.Text;
+using AspireElection.AppHost.Servers;
+using AspireElection.Stores.Tests.Deployment;
+using AspireElection.Tests.Machine;
+using AspireElection.Tests.Mistakes;
+
+namespace AspireElection.Stores.Tests.Windows;
+
+/// <summary>Runs .NET assemblies on the Windows runtime under Wine. The Wine prefix and the runtime are kept in the user's cache.</summary>
+public sealed class Wine : IAsyncDisposable
+{
+    private const string IcuVersion = "72.1.0.3";
+
+    /// <summary>An apphost contains this text where the SDK writes the path of the application's assembly.</summary>
+    private const string AssemblyPlaceholder = "c3ab8ff13720e8ad9047dd39466b3c8974e592c2fa383d4a3960714caef0c4f2";
+
+    /// <summary>
+    /// Keeps the Wine server running until standard input closes, so the server also ends if the test process is killed. Wine's
+    /// background services start here, because they would otherwise inherit a test's pipes and keep them open.
+    /// </summary>
+    private const string SessionScript = """
+        stop() { wineserver -k; wineserver -w; }
+        [ -e "$WINEPREFIX/complete" ] || rm -rf "$WINEPREFIX"
+        mkdir -p "$WINEPREFIX"
+        stop
+        trap stop EXIT
+        trap exit HUP INT PIPE TERM
+        find "$WINEPREFIX" -ipath '*/temp/*' -prune -exec rm -rf {} +
+        { wineserver -p && WINEDLLOVERRIDES="$WINEDLLOVERRIDES;mscoree,mshtml=" wine wineboot; } < /dev/null > "$WINEPREFIX.log" 2>&1 || exit
+        touch "$WINEPREFIX/complete"
+        echo ready
+        cat
+        """;
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(8);
+    private static readonly string s_cache = Path.Combine(ServerCache.Folder, "wine");
+    private static readonly string s_runtime = Path.Combine(s_cache, $"dotnet-{Environment.Version}-icu-{IcuVersion}");
+
+    private Task? _starting;
+    private Process? _session;
+
+    /// <summary>The environment variable that makes an application load ICU, which Windows includes and Wine does not.</summary>
+    public static (string Name, string Value) WithIcu => ("DOTNET_SYSTEM_GLOBALIZATION_APPLOCALICU", IcuVersion);
+
+    /// <summary>A directory that is deleted with the fixture.</summary>
+    public string Scratch { get; } = Directory.CreateTempSubdirectory("wine-").FullName;
+
+    public static string WindowsPath(string path) => "Z:" + path.Replace('/', '\\');
+
+    /// <summary>Starts Wine on first use. Skips the current test if Wine is not available.</summary>
+    public Task RequireAsync()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The tests run Wine on Linux only.");
+        Programs.Need("wine", () => FindOnPath("wineserver") is null ? null : FindOnPath("wine"));
+        return _starting ??= StartSessionAsync();
+    }
+
+    /// <summary>Starts a framework-dependent assembly as a Windows process.</summary>
+    internal WindowsProcess Start(string assembly, string[] arguments, params (string Name, string Value)[] variables)
+    {
+        var info = StartInfo("wine", [CreateAppHost(assembly), .. arguments]);
+        foreach (var name in info.Environment.Keys.Where(name => name.StartsWith("DOTNET_", StringComparison.Ordinal)).ToList())
+            info.Environment.Remove(name);
+        info.Environment["DOTNET_ROOT"] = WindowsPath(s_runtime);
+        info.Environment["WINEPATH"] = WindowsPath(Path.Combine(s_runtime, "icu"));
+        foreach (var (name, value) in variables)
+            info.Environment[name] = value;
+        return new WindowsProcess(info);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_session is not null)
+        {
+            _session.StandardInput.Close();
+            await _session.WaitForExitAsync().WaitAsync(s_timeout);
+            _session.Dispose();
+        }
+
+        Directory.Delete(Scratch, recursive: true);
+    }
+
+    private static string? FindOnPath(string program) =>
+        Environment.GetEnvironmentVariable("PATH")?.Split(':').Select(directory => Path.Combine(directory, program)).FirstOrDefault(File.Exists);
+
+    private async Task StartSessionAsync()
+    {
+        Directory.CreateDirectory(s_cache);
+        // Concurrent test runs share the prefix and would stop each other's server, so they take turns.
+        _session = Process.Start(StartInfo("flock", ["--close", Path.Combine(s_cache, "lock"), "sh", "-c", SessionScript]))!;
+        var line = await _session.StandardOutput.ReadLineAsync().WaitAsync(s_timeout);
+        Assert.True(line == "ready", $"Wine did not start. See {Path.Combine(s_cache, "prefix.log")}.");
+        if (File.Exists(Path.Combine(s_runtime, "complete")))
+            return;
+        var project = Path.Combine(Directory.CreateDirectory(Path.Combine(Scratch, "runtime")).FullName, "WindowsRuntime.csproj");
+        File.Copy(Path.Combine(SourceFolder.Root, "tests", "Stores.Tests", "Windows", "WindowsRuntime.proj"), project);
+        await Command.SucceedAsync("dotnet", [
+            "msbuild", project, "-restore", "-t:LayOut", "-nodeReuse:false",
+            $"-p:RuntimeVersion={Environment.Version};IcuVersion={IcuVersion};Destination={s_runtime}"]);
+    }
+
+    private ProcessStartInfo StartInfo(string program, string[] arguments) => new(program, arguments)
+    {
+        WorkingDirectory = Scratch,
+        RedirectStandardInput = true,
+        RedirectStandardOutput = true,
+        RedirectStandardError = true,
+        Environment =
+        {
+            ["WINEPREFIX"] = Path.Combine(s_cache, "prefix"),
+            ["WINEDEBUG"] = "-all",
+            // Wine must not add menu entries to the user's desktop or open windows on it.
+            ["WINEDLLOVERRIDES"] = "winemenubuilder.exe=",
+            ["DISPLAY"] = "",
+            ["WAYLAND_DISPLAY"] = "",
+            // Wine encodes file names in the character set of the locale.
+            ["LC_ALL"] = "C.UTF-8",
+        },
+    };
+
+    private string CreateAppHost(string assembly)
+    {
+        var executable = Path.Combine(Scratch, Path.ChangeExtension(Path.GetFileName(assembly), ".exe"));
+        if (File.Exists(executable))
+            return executable;
+        var image = File.ReadAllBytes(Path.Combine(s_runtime, "apphost.exe"));
+        var placeholder = image.AsSpan().IndexOf(Encoding.ASCII.GetBytes(AssemblyPlaceholder));
+        Encoding.UTF8.GetBytes(Path.GetRelativePath(Scratch, assembly).Replace('/', '\\') + '\0').CopyTo(image, placeholder);
+        File.WriteAllBytes(executable, image);
+        return executable;
+    }
+}
