@@ -71,7 +71,7 @@ public sealed record Transition
     /// <summary>For how long nobody led, for the log.</summary>
     [JsonIgnore]
     internal string GapInWords => LeaderlessMs is { } gap
-        ? FormattableString.Invariant($"{gap / 1000:0.00}{(IsAtLeast ? $" to {(gap + SilenceMs) / 1000:0.00}" : "")} s")
+        ? FormattableString.Invariant($"{gap / 1000:0.00}{(IsAtLeast ? FormattableString.Invariant($" to {(gap + SilenceMs) / 1000:0.00}") : "")} s")
         : "a time that is not known";
 
     /// <summary>The transitions that the ledger holds, oldest first, one for each term; asks the store.</summary>

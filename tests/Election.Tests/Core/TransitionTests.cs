@@ -1,3 +1,4 @@
+using System.Globalization;
 using AspireElection.History;
 using AspireElection.Jobs;
 using AspireElection.Tests.Jobs;
@@ -83,6 +84,24 @@ public sealed class TransitionTests
         Assert.InRange(passed.LeaderlessMs!.Value, 1000, 1100);
         Assert.True(passed.IsAtLeast);
     });
+
+    [Fact]
+    public void The_logged_leaderless_time_does_not_depend_on_the_culture()
+    {
+        var original = CultureInfo.CurrentCulture;
+        var decimalComma = (CultureInfo)CultureInfo.InvariantCulture.Clone();
+        decimalComma.NumberFormat.NumberDecimalSeparator = ",";
+        CultureInfo.CurrentCulture = decimalComma;
+        try
+        {
+            var transition = new Transition { Term = 1, Node = "node-1", At = default, Reason = "expired", LeaderlessMs = 1500, SilenceMs = 2000 };
+            Assert.Equal("1.50 to 3.50 s", transition.GapInWords);
+        }
+        finally
+        {
+            CultureInfo.CurrentCulture = original;
+        }
+    }
 
     [Fact]
     public void A_failover_that_nobody_planned_is_one_warning_of_the_successor_and_another_none() => SimulatedWorld.Run(async world =>
