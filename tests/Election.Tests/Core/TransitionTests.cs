@@ -94,7 +94,7 @@ public sealed class TransitionTests
         CultureInfo.CurrentCulture = decimalComma;
         try
         {
-            var transition = new Transition { Term = 1, Node = "node-1", At = default, Reason = "expired", LeaderlessMs = 1500, SilenceMs = 2000 };
+            var transition = new Transition { Term = 1, Node = "node-1", At = default, LeaderlessMs = 1500, IsAtLeast = true, Steps = [new("silence", 2000)] };
             Assert.Equal("1.50 to 3.50 s", transition.GapInWords);
         }
         finally

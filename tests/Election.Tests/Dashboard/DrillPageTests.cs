@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
@@ -29,7 +30,7 @@ public sealed class DrillPageTests : PageFacts
 
         var result = Regex.Match(page, "n2 leads in term &#x2026;(\\d+)</td>");
         Assert.True(result.Success, page);
-        Assert.True(long.Parse(result.Groups[1].Value) > 0);
+        Assert.True(long.Parse(result.Groups[1].Value, CultureInfo.InvariantCulture) > 0);
         await Wait.UntilAsync(
             async () => Regex.IsMatch(await dashboard.PageAsync(), "data-label=\"Nobody led\"[^>]*>[\\d.]+ (ms|s)</td>"), "how long nobody led");
         Assert.Contains("<th role=\"rowheader\" scope=\"row\" class=\"lead-cell\">Resign</th>", page, StringComparison.Ordinal);

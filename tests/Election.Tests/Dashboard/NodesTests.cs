@@ -9,7 +9,8 @@ public sealed class NodesTests : PageFacts
     [Fact]
     public async Task Members_show_version_and_round_trip_and_a_dash_with_the_reason_where_they_are_unknown()
     {
-        var worker = await LeaderAsync();
+        // The page is complete only after a heartbeat, which the worker sends once per lease duration.
+        var worker = await LeaderAsync("--node-id n1 --lease-duration 3s --node-timeout 10m");
         using var liar = new AnsweringPort(_ => AnsweringPort.Http($"302 Found\r\nLocation: {worker.Http.BaseAddress}election"));
         using var flood = new AnsweringPort(_ => AnsweringPort.Http("200 OK", $"[{new string(' ', 299_998)}]"));
         await JoinAsync("liar", liar.Address);
@@ -33,7 +34,8 @@ public sealed class NodesTests : PageFacts
         ];
         await Wait.UntilAsync(
             async () => await dashboard.PageAsync() is var page && wanted.All(w => Regex.IsMatch(page, w)) && Regex.Count(page, $">{version}</span>") == 1,
-            string.Join(", ", wanted));
+            string.Join(", ", wanted),
+            within: TimeSpan.FromMinutes(1));
     }
 
     [Theory]
