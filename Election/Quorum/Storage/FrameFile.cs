@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Numerics;
-using AspireElection.Stores.Files;
 
 namespace AspireElection.Stores.Quorum.Storage;
 

@@ -1,4 +1,3 @@
-using AspireElection.Stores.Files;
 using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.Wire;
 

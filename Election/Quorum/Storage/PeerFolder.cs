@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using AspireElection.Stores.Files;
 
 namespace AspireElection.Stores.Quorum.Storage;
 

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using AspireElection.Stores;
-using AspireElection.Stores.Files;
 
 namespace AspireElection.Platforms;
 

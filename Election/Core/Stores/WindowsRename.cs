@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 
-namespace AspireElection.Stores.Files;
+namespace AspireElection.Stores;
 
 /// <summary>The rename with POSIX semantics that NTFS offers since Windows 10 version 1607, and that .NET does not expose.</summary>
 [SupportedOSPlatform("windows")]

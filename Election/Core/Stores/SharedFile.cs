@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace AspireElection.Stores.Files;
+namespace AspireElection.Stores;
 
 /// <summary>Operations on files that other processes use concurrently, with the same results on every operating system.</summary>
 /// <remarks>
