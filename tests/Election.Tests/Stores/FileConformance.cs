@@ -19,8 +19,12 @@ public sealed class FileConformance : StoreConformance<FileStore>
 
     protected override Task<FileStore> CreateStoreAsync() => Task.FromResult(new FileStore(_directory, BootClock.Instance));
 
-    protected override Task<int> CountWaitingAsync(string election) => Task.FromResult(
-        Directory.GetFiles(new StoreFolder(_directory, BootClock.Instance).SeatOf(election), "*.waiter").Length);
+    protected override Task<int> CountWaitingAsync(string election)
+    {
+        // The first candidate creates the directory, possibly on another thread.
+        var directory = new StoreFolder(_directory, BootClock.Instance).SeatOf(election);
+        return Task.FromResult(Directory.Exists(directory) ? Directory.GetFiles(directory, "*.waiter").Length : 0);
+    }
 
     private Task WipeAsync()
     {
