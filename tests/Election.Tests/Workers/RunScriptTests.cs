@@ -4,9 +4,16 @@ using AspireElection.Tests.Mistakes;
 namespace AspireElection.Workers;
 
 /// <summary>What <c>./run</c> and <c>./test</c> refuse, and what they hand on to <c>dotnet</c>.</summary>
+[IntegrationTier]
 public sealed class RunScriptTests : IDisposable
 {
-    private readonly string _tools = Directory.CreateTempSubdirectory("election-tools-").FullName;
+    private readonly string _tools;
+
+    public RunScriptTests()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The scripts require bash.");
+        _tools = Directory.CreateTempSubdirectory("election-tools-").FullName;
+    }
 
     public void Dispose() => Directory.Delete(_tools, recursive: true);
 
@@ -31,7 +38,8 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("run bench --quick", "/tests/Benchmarks --configuration Release -- --quick")]
     [InlineData("test --once", "dotnet test AspireElection.sln")]
     [InlineData("test --only Stores.Tests --filter Name=A", "dotnet test tests/Stores.Tests --filter Name=A")]
-    [InlineData("test all --filter Name=A", "dotnet test AspireElection.sln --filter (Name=A)&(Run=all|Run!=all)")]
+    [InlineData("test integration --filter Name=A", "dotnet test AspireElection.sln --filter (Name=A)&Run=integration&Run!=all")]
+    [InlineData("test all --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- xUnit.MaxParallelThreads=2")]
     public async Task What_is_right_is_handed_on(string command, string told)
     {
         var (code, output, errors) = await RunAsync(command);

@@ -18,6 +18,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(ForwardRollingUpdateTests),
         nameof(BackwardRollingUpdateTests),
         SdkCommands.Name,
+        nameof(Windows.WindowsTests),
         nameof(RecoveryTests),
         nameof(ProcessAndServerFaultsOnRedis),
         SharedKubernetes.Name,
