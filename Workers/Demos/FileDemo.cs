@@ -50,11 +50,26 @@ internal static class FileDemo
             screen.Say("Stopping all workers.");
             // A worker that was interrupted with the demo before it listened to signals has no exit code of its own.
             done &= await EndAsync(workers, screen) || stopping.IsCancellationRequested;
-            folder.Delete(recursive: true);
+            done &= TryDelete(folder, screen);
         }
 
         screen.Say(done ? "All have ended in order, and their folder is removed." : "Not all went as it should: see above.");
         return done ? 0 : OrderlyExit.NotStarted;
+    }
+
+    private static bool TryDelete(DirectoryInfo folder, DemoScreen screen)
+    {
+        try
+        {
+            folder.Delete(recursive: true);
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // On Windows, a virus scanner can keep a file open.
+            screen.Say($"The folder '{folder.FullName}' could not be deleted: {failure.Message}");
+            return false;
+        }
     }
 
     private static async Task<DemoWorker> NextAsync(DemoWorker worker)

@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace AspireElection;
 
 /// <summary>The node's name where nobody gives it one.</summary>
@@ -21,8 +24,12 @@ internal static class DefaultNodeId
     }
 
     /// <summary>Replaces the characters that a node ID does not allow. A Windows computer name may contain letters of any script.</summary>
-    public static string FromMachineName(string name) =>
-        string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
+    public static string FromMachineName(string name)
+    {
+        var allowed = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
+        // The hash keeps names apart that differ only in replaced characters.
+        return allowed == name ? name : $"{allowed}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)), 0, 3)}";
+    }
 
     /// <summary>Where a pod is, as far as it was told: its namespace and its machine, such as <c>shop.machine-3</c>. Null outside Kubernetes.</summary>
     public static string? PlaceOf(Func<string, string?> environment)

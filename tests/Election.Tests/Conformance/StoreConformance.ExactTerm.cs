@@ -80,7 +80,7 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task An_incarnation_reclaims_a_seat_whose_grant_never_reached_it_under_a_new_token()
     {
-        SkipUnless(ReclaimsOrphans, "an orphaned seat ends with its session or lease");
+        SkipUnless(ReclaimsOrphans, "an orphaned lease ends with its session or expires");
         var (one, two) = await TwoStoresAsync();
         var candidacy = Stand("node-1");
         var orphan = await Acquire(one, candidacy);

@@ -21,7 +21,7 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Each_release_wakes_one_waiter_the_best_by_priority()
     {
-        SkipUnless(OrdersByPriority, "it hands over in the order of arrival");
+        SkipUnless(OrdersByPriority, "its queue is first in, first out");
         await HandsDown([("node-a", 1), ("node-b", 5), ("node-c", 3), ("node-d", 4), ("node-e", 2)],
             ["node-b", "node-d", "node-c", "node-e", "node-a"]);
     }

@@ -93,7 +93,7 @@ public sealed class BrokenWordTests
         var held = await leader.UntilLeadingAsync().WaitAsync(bound);
         await stuck.Task.WaitAsync(bound);
         Assert.False(held.IsTrusted);
-        await Assert.ThrowsAsync<TimeoutException>(() => released.Task.WaitAsync(TimeSpan.FromMilliseconds(500)));
+        await Assert.ThrowsAsync<TimeoutException>(() => released.Task.WaitAsync(options.LeaseDuration));
         Assert.False(held.Lost.IsCancellationRequested);
         goesOn.Set();
         await released.Task.WaitAsync(bound);

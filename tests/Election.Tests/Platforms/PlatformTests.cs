@@ -41,8 +41,8 @@ public sealed class PlatformTests
 
     [Theory]
     [InlineData("web-1.shop_a", "web-1.shop_a")]
-    [InlineData("BÜRO-PC", "B_RO-PC")]
-    [InlineData("开发机", "___")]
+    [InlineData("BÜRO-PC", "B_RO-PC-88e708")]
+    [InlineData("开发机", "___-092996")]
     public void Any_computer_name_yields_a_valid_node_ID(string computer, string nodeId)
     {
         Assert.Equal(nodeId, DefaultNodeId.FromMachineName(computer));

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using AspireElection.Stores;
+using AspireElection.Stores.Files;
 
 namespace AspireElection.Platforms;
 
@@ -19,6 +20,10 @@ public sealed class SharedFileTests : FolderFixture
 
         Assert.Equal("content", SharedFile.TryRead(path));
     }
+
+    [Fact]
+    public void A_folder_below_a_file_is_reported_as_unusable() =>
+        Assert.Contains("cannot be used", FileStore.WhyUnusable(Path.Combine(Create("file", ""), "locks")), StringComparison.Ordinal);
 
     [Fact]
     public void A_missing_file_or_directory_reads_as_null()

@@ -16,7 +16,7 @@ public abstract class FolderFixture() : StoreFacts("jobs")
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        Directory.Delete(Folder, recursive: true);
+        SharedFile.Retry(() => Directory.Delete(Folder, recursive: true));
     }
 
     protected FileStore NewStore(TimeProvider? clock = null) => Keep(new FileStore(Folder, clock ?? Clock));

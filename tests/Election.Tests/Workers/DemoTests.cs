@@ -10,7 +10,7 @@ public sealed partial class DemoTests
     [Fact, IntegrationTier]
     public async Task Three_workers_elect_through_files_and_one_takes_over_from_a_leader_that_is_stopped()
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no SIGTERM, so the demo kills its leader there.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The test expects the SIGTERM that the demo sends on Unix.");
         using var temporary = new LockFolder();
         // What a user has set for other workers does not disturb the demo.
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}", "PORT=1", "NODE_PRIORITY=high", "RENEW_PERIOD=1h");
@@ -33,6 +33,23 @@ public sealed partial class DemoTests
         Assert.Contains(lines.Skip(stopped), l => l.Contains($"👑 [{next}] Status: LEADER", StringComparison.Ordinal));
         Assert.Equal("▶ All have ended in order, and their folder is removed.", lines[^1]);
         Assert.Empty(Directory.GetDirectories(temporary.Path, "election-demo-*"));
+    }
+
+    [Fact]
+    public async Task A_demo_worker_stops_gracefully_when_its_standard_input_closes()
+    {
+        var info = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Workers.dll"), "--store", "memory", "--node-id", "n1"])
+        {
+            RedirectStandardInput = true,
+        };
+        await using var worker = new WorkerProcess(info, [$"{Demos.StopOnEndOfInput.Variable}=1"]);
+        await worker.ListensAsync();
+        await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
+
+        worker.CloseInput();
+
+        Assert.Equal(0, await worker.EndAsync());
+        Assert.Contains(worker.Output, line => line.EndsWith("reason=stopped", StringComparison.Ordinal));
     }
 
     [Fact, IntegrationTier]

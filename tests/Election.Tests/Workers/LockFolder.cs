@@ -13,12 +13,12 @@ internal sealed class LockFolder : IDisposable
     /// <summary>A leader's hand-over note is written beside its end, and may come into the folder while that is being removed.</summary>
     public void Dispose()
     {
-        IOException? last = null;
+        Exception? last = null;
         if (!SpinWait.SpinUntil(() => (last = Remove()) is null, Limit))
             throw last!;
     }
 
-    private IOException? Remove()
+    private Exception? Remove()
     {
         try
         {
@@ -29,9 +29,9 @@ internal sealed class LockFolder : IDisposable
         {
             return null;
         }
-        catch (IOException notEmpty)
+        catch (Exception busy) when (busy is IOException or UnauthorizedAccessException)
         {
-            return notEmpty;
+            return busy;
         }
     }
 }

@@ -85,6 +85,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     public void Stop() => Signal.Send(_process.Id, Signal.Terminate);
 
+    public void CloseInput() => _process.StandardInput.Close();
+
     public async Task<int> EndAsync()
     {
         using var limit = new CancellationTokenSource(Limit);

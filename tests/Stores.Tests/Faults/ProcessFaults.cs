@@ -36,6 +36,8 @@ internal static class ProcessFaults
         // On a busy machine it may have lost its term by itself meanwhile: there is nothing to hand over then.
         if (await strike.Leader.Process.PostAsync($"/election/{Ground.Election}/resign") == 202)
             await SucceededAsync(strike);
+        else
+            strike.Miss($"{strike.Leader.Label} lost its term before it could resign");
     }
 
     private static async Task DrainedAsync(Strike strike)
@@ -70,7 +72,7 @@ internal static class ProcessFaults
         var next = await strike.NextTermAsync(at);
         var old = strike.Cluster.Recording.Reigns.Single(r => r.Term == strike.Term);
         // What it said is read from a pipe, perhaps later than what its successor said.
-        await RunClock.UntilAsync(() => old.Ended is not null, TimingBounds.Limit(strike.Lease * 3), () => "the starved leader's work is told");
+        await RunClock.UntilAsync(() => old.Ended is not null, TimingBounds.Limit(strike.Lease * 3), () => "the starved leader's work is cancelled");
         var late = old.Ended!.Value - next.Start - Lateness.Excused(at, next.Start);
         if (late > TimeSpan.Zero)
             strike.Judge(at, next.Start, $"the starved leader's work was told {late.TotalMilliseconds:0} ms after the next leader began");

@@ -1,4 +1,5 @@
 using AspireElection.Faults.Harness;
+using AspireElection.Stores.Tests;
 
 namespace AspireElection.Faults;
 
@@ -30,7 +31,8 @@ internal static class RedisFaults
     {
         var admin = ((RedisGround)strike.Cluster.Ground).Admin;
         await strike.RandomPhaseAsync();
-        await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", "1");
+        using var primary = new RefusingPort();
+        await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", primary.Port);
         var at = RunClock.Now;
         await Strike.WaitAsync(strike.Lease * 2);
         strike.NobodyLongerThanTrust(at);

@@ -36,7 +36,7 @@ public sealed class StoreCluster : IAsyncDisposable
             TestContext.Current.TestOutputHelper?.WriteLine($"{store}: {faultName}: {strike}");
             Assert.True(cluster.Recording.Complaints() is [], string.Join('\n', [.. cluster.Recording.Complaints(), cluster.Text()]));
             if (strike.Inconclusive is { } reason)
-                Assert.Skip($"The fault did not occur: {reason}.");
+                Assert.Skip($"Inconclusive on a busy machine: {reason}.");
         }
         catch
         {

@@ -95,13 +95,13 @@ internal sealed class Strike
         var (next, _, late) = await Cluster.LedAgainAsync(_fault.Name, since, Bound);
         // A leader that was not run in time has to give up.
         var lost = $"{_fault.Name}: the term {Term} of {Leader.Label} was lost, {next.Process} leads in {next.Term}";
-        Judge(BeganAt, since, next.Term == Term ? late : lost, spoiltBy: Lease / 10);
+        Judge(BeganAt, since, next.Term != Term ? lost : Timed ? late : null, spoiltBy: Lease / 10);
     }
 
-    /// <summary>What was late is on record, unless the machine made it so: then the strike has to be repeated, once.</summary>
+    /// <summary>Records a failure, unless a measured stall of the machine explains it. The strike is then <see cref="Inconclusive"/>.</summary>
     public void Judge(TimeSpan from, TimeSpan to, string? late, TimeSpan? spoiltBy = null)
     {
-        if (late is null || !Timed)
+        if (late is null)
             return;
         if (!_again && Lateness.Between(from, to) > (spoiltBy ?? Lateness.Most))
             Inconclusive = late;
@@ -143,7 +143,8 @@ internal sealed class Strike
     private async Task<Reign> LedAgainAsync(TimeSpan since, long exceptTerm = 0, long oldTerm = 0)
     {
         var (next, after, late) = await Cluster.LedAgainAsync(_fault.Name, since, Bound, exceptTerm, oldTerm);
-        Judge(since, next.Start, late);
+        if (Timed)
+            Judge(since, next.Start, late);
         Recovery = after;
         if (next.Term == Term)
             return next;

@@ -50,6 +50,8 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
 
         var released = BootClock.Instance.GetTimestamp();
         await ours.StopAsync();
+        // Without the release, the lease would still name this node.
+        Assert.DoesNotContain("our-node_", (await LeaseAsync())!.Spec.HolderIdentity ?? "", StringComparison.Ordinal);
         await Until(() => foreign.Leads, "the foreign elector leads");
         // The foreign elector polls five times a second, and does not wait for a released lease to expire.
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1.5), BootClock.Instance.GetElapsedTime(released), "The handover to the foreign elector");

@@ -47,7 +47,7 @@ internal sealed class FactRun(MistakenWorld world, IReadOnlyList<RealServer> ser
             await ((Task)method.Invoke(facts, values)!).WaitAsync(s_limit);
             return null;
         }
-        catch (Exception exception)
+        catch (Exception exception) when (exception.GetBaseException() is not SkipException)
         {
             return exception.GetBaseException() is var cause && cause is XunitException
                 ? cause.Message.ReplaceLineEndings(" ")

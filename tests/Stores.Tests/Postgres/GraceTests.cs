@@ -23,7 +23,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         var killed = Clock.GetTimestamp();
         Signal.Send(three.Id, Signal.Kill);
         await UntilWaiting(2);
-        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(6), Since(killed), "Removing the killed candidate from the queue");
+        Assert.InRange(Since(killed), TimeSpan.Zero, TimeSpan.FromSeconds(6));
 
         Signal.Send(one.Id, Signal.Stop);
         Signal.Send(two.Id, Signal.Stop);

@@ -40,7 +40,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         where T : ITestCollection =>
         [.. testCollections.OrderBy(c => Array.FindIndex(Longest, name => IsCalled(c, name)) is >= 0 and var place ? place : Longest.Length)];
 
-    /// <summary>A class without a collection of its own is one, and called after it.</summary>
+    /// <summary>The implicit collection of a class is named "Test collection for Namespace.Class (id: ...)".</summary>
     private static bool IsCalled(ITestCollection collection, string name) =>
-        collection.TestCollectionDisplayName == name || collection.TestCollectionDisplayName.EndsWith($".{name}", StringComparison.Ordinal);
+        collection.TestCollectionDisplayName == name || $"{collection.TestCollectionDisplayName} ".Contains($".{name} ", StringComparison.Ordinal);
 }

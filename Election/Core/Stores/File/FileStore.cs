@@ -55,10 +55,9 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
                 return (string?)null;
             });
         }
-        catch (StoreUnavailableException unusable) when (
-            unusable.InnerException is null or UnauthorizedAccessException or DirectoryNotFoundException or FileNotFoundException or PathTooLongException)
+        catch (StoreUnavailableException unusable)
         {
-            return unusable.Message;
+            return StoreFolder.IsPermanent(unusable.InnerException) ? unusable.Message : null;
         }
     }
 

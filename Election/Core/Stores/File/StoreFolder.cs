@@ -7,6 +7,10 @@ namespace AspireElection.Stores.Files;
 /// <summary>The folder of a store: where things are in it, how a file is replaced, and how its failures are told.</summary>
 internal sealed class StoreFolder
 {
+    private const int WindowsAlreadyExists = unchecked((int)0x800700B7);
+    private const int WindowsInvalidName = unchecked((int)0x8007007B);
+    private const int WindowsInvalidDirectory = unchecked((int)0x8007010B);
+
     private static readonly TimeSpan LeftBehind = TimeSpan.FromHours(1);
 
     /// <summary>Not the process id: two containers that share the folder may both have the number 1.</summary>
@@ -87,6 +91,11 @@ internal sealed class StoreFolder
             throw;
         }
     }
+
+    /// <summary>Whether the cause of a failure is the path or its permissions, so that waiting does not help.</summary>
+    public static bool IsPermanent(Exception? cause) =>
+        cause is null or UnauthorizedAccessException or DirectoryNotFoundException or FileNotFoundException or PathTooLongException
+            or IOException { HResult: WindowsAlreadyExists or WindowsInvalidName or WindowsInvalidDirectory };
 
     /// <summary>The names in a folder that end so; none when there is no such folder.</summary>
     public static IReadOnlyList<string> Names(string folder, string extension)

@@ -34,7 +34,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
     {
         await CloseAsync();
         if (wiped)
-            Directory.Delete(Folder, recursive: true);
+            SharedFile.Retry(() => Directory.Delete(Folder, recursive: true));
         await OpenAsync([]);
     }
 
@@ -65,7 +65,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await CloseAsync();
-        Directory.Delete(Folder, recursive: true);
+        SharedFile.Retry(() => Directory.Delete(Folder, recursive: true));
     }
 
     private async Task OpenAsync(string[] initial)

@@ -20,7 +20,7 @@ public sealed class SlowGroupsTests : IAsyncDisposable
     {
         foreach (var group in _groups.Values)
             await group.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        SharedFile.Retry(() => Directory.Delete(_folder, recursive: true));
     }
 
     [Fact]
