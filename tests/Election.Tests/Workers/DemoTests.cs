@@ -58,7 +58,7 @@ public sealed partial class DemoTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Finds leftover processes through /proc.");
         using var temporary = new LockFolder();
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}");
-        await Wait.UntilAsync(() => Speak(demo) == 3, "three workers speak");
+        await Wait.UntilAsync(() => Speak(demo) == 3, "three workers speak", within: WorkerProcess.StartTimeout);
         var folder = Assert.Single(Directory.GetDirectories(temporary.Path, "election-demo-*"));
         demo.Stop();
         Assert.Equal(0, await demo.EndAsync());

@@ -56,7 +56,7 @@ public sealed class ProcessTests
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has inotify.");
         await using var worker = new WorkerProcess("--store memory --node-id n1");
-        await Wait.UntilAsync(() => worker.BecameLeader, "it leads");
+        await Wait.UntilAsync(() => worker.BecameLeader, "it leads", within: WorkerProcess.StartTimeout);
         var open = new DirectoryInfo($"/proc/{worker.Id}/fd").EnumerateFiles().Select(f => f.LinkTarget ?? string.Empty).ToList();
         Assert.Contains(open, target => target.StartsWith("socket:", StringComparison.Ordinal));
         Assert.DoesNotContain("anon_inode:inotify", open);
@@ -69,12 +69,12 @@ public sealed class ProcessTests
         using var folder = new LockFolder();
         var flags = $"--store quorum --peers a=http://127.0.0.1:{FreePorts.Next()} --data-dir \"{folder.Path}\"";
         await using var first = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
-        await Wait.UntilAsync(() => first.Address is not null, "it has the only peer");
+        await Wait.UntilAsync(() => first.Address is not null, "it has the only peer", within: WorkerProcess.StartTimeout);
         // It waits some seconds for a peer to be free, long before its host starts.
         await using var second = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
         using var process = Process.GetProcessById(second.Id);
         var (used, rests) = (TimeSpan.Zero, Stopwatch.StartNew());
-        await Wait.UntilAsync(() => Waits(), "its runtime hears signals, and it waits");
+        await Wait.UntilAsync(() => Waits(), "its runtime hears signals, and it waits", within: WorkerProcess.StartTimeout);
         second.Stop();
         Assert.Equal(0, await second.EndAsync());
         Assert.Empty(second.Errors);
@@ -115,7 +115,7 @@ public sealed class ProcessTests
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         await using (var worker = Start($"--store memory --port {port}"))
         {
-            await Wait.UntilAsync(LeadsAsync, "it leads");
+            await Wait.UntilAsync(LeadsAsync, "it starts and leads", within: WorkerProcess.StartTimeout);
             worker.Stop();
             Assert.Equal(0, await worker.EndAsync());
             Assert.Empty(worker.Errors);

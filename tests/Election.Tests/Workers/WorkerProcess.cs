@@ -8,6 +8,9 @@ namespace AspireElection.Workers;
 /// <summary>A worker as a process of its own, started as a user would.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
+    /// <summary>The timeout for a wait that includes the start of a process, which takes many seconds on saturated cores.</summary>
+    public static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+
     private const string Listening = "http://127.0.0.1:";
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
@@ -79,7 +82,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// <summary>Waits for the start alone, which on a busy machine takes longer than an election is given.</summary>
     public async Task ListensAsync()
     {
-        await Wait.UntilAsync(() => Address is not null || HasEnded, "it listens", within: TimeSpan.FromMinutes(2));
+        await Wait.UntilAsync(() => Address is not null || HasEnded, "it listens", within: StartTimeout);
         Assert.False(HasEnded, string.Join('\n', Errors));
     }
 

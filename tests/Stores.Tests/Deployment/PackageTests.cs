@@ -50,7 +50,7 @@ public sealed partial class PackageTests
         await using var running = new WorkerProcess(
             new ProcessStartInfo("dotnet", $"\"{folder.Path}/built/App.dll\"") { WorkingDirectory = folder.Path }, [$"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0"]);
         await Wait.UntilAsync(
-            () => running.Output.Any(l => l.StartsWith("Only the leader says this.", StringComparison.Ordinal)), "it leads", () => string.Join('\n', running.Output.Concat(running.Errors)));
+            () => running.Output.Any(l => l.StartsWith("Only the leader says this.", StringComparison.Ordinal)), "it leads", () => string.Join('\n', running.Output.Concat(running.Errors)), WorkerProcess.StartTimeout);
         running.Stop();
         Assert.Equal(0, await running.EndAsync());
     }

@@ -33,6 +33,10 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(FaultsOnPostgres),
         nameof(FaultsOnQuorum),
         nameof(ShopTests),
+        nameof(FaultsOnKubernetes),
+        nameof(DeadLeaderTests),
+        nameof(FaultsOnEtcd),
+        nameof(NodeRecordsTests),
         nameof(TransitionsTests),
     ];
 
