@@ -11,50 +11,37 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
 
-    /// <summary>As on another machine, where nobody sees that the process is gone.</summary>
+    /// <summary>Process exit detection is off, as on another machine. The lease outlasts the timeout, so only the closed connection explains the failover.</summary>
     [Fact]
-    public async Task A_killed_leader_is_replaced_at_once_and_a_frozen_one_after_its_lease()
+    public async Task A_killed_leader_is_replaced_long_before_its_lease_expires()
     {
         await using var workers = new WorkerProcesses();
-        // The first lease outlasts every timeout below, so only the closed connection can explain the first failover.
-        workers.Add(Worker(1, s_lease));
-        await Wait.UntilAsync(async () => (await HolderAsync()).Token > 0, "the first worker leads", workers.Printed, TimeSpan.FromMinutes(1));
-        workers.AddRange([Worker(2, TimeSpan.FromSeconds(10)), Worker(3, TimeSpan.FromSeconds(10))]);
-        await Wait.UntilAsync(async () => await WaitingAsync() == 2, "two wait in line", workers.Printed, TimeSpan.FromMinutes(1));
-        var dead = await HolderAsync();
-        await UntilSeenConnectedAsync(dead.Token);
+        var dead = await StartLeaderAndFollowerAsync(workers, s_lease);
 
         var watch = Stopwatch.StartNew();
         Signal.Send(workers[dead.Worker].Id, Signal.Kill);
-        var next = await NextAsync(dead.Token);
+        await UntilReplacedAsync(dead.Token, workers, Bound);
+
         output.WriteLine($"{watch.Elapsed.TotalMilliseconds:0} ms");
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1), watch.Elapsed, "The failover after a kill");
+    }
 
-        await UntilSeenConnectedAsync(next.Token);
-        Signal.Send(workers[next.Worker].Id, Signal.Stop);
-        watch.Restart();
+    [Fact]
+    public async Task A_frozen_leader_is_replaced_only_after_its_lease_expires()
+    {
+        var lease = TimeSpan.FromSeconds(10);
+        await using var workers = new WorkerProcesses();
+        var frozen = await StartLeaderAndFollowerAsync(workers, lease);
+
+        Signal.Send(workers[frozen.Worker].Id, Signal.Stop);
+        var watch = Stopwatch.StartNew();
         var remaining = (await Admin.KeyTimeToLiveAsync(Key("seat")))!.Value;
-        await NextAsync(next.Token);
+        await UntilReplacedAsync(frozen.Token, workers, lease + Bound);
+
         Assert.True(watch.Elapsed >= remaining - TimeSpan.FromMilliseconds(2), $"The frozen leader was replaced after {watch.Elapsed}, but its lease had {remaining} left.");
         // A leader that is on time has renewed within the last third of its lease duration.
         if (TimingBounds.Enforced)
             Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(12));
-
-        WorkerProcess Worker(int number, TimeSpan lease) => new(
-            $"--store redis --lock-name {Election} --node-id n{number} --lease-duration {lease.TotalSeconds}s --replace-dead false --replace-disconnected true",
-            $"ConnectionStrings__redis={Server.ConnectionString}");
-
-        async Task<(long Token, int Worker)> NextAsync(long after)
-        {
-            (long Token, int Worker) holder = default;
-            await Until(async () => (holder = await HolderAsync()).Token > after, "the next one leads");
-            return holder;
-        }
-
-        async Task<(long Token, int Worker)> HolderAsync() =>
-            Regex.Match((string?)await Admin.StringGetAsync(Key("seat")) ?? "", "^([0-9]+):n([0-9])#") is { Success: true } seat
-                ? (long.Parse(seat.Groups[1].Value, CultureInfo.InvariantCulture), seat.Groups[2].Value[0] - '1')
-                : default;
     }
 
     [Fact]
@@ -158,4 +145,26 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     /// <summary>Ends the leader's own connection. The client names its connections, and that one has no name.</summary>
     private async Task DisconnectLeaderAsync() => await Admin.ExecuteAsync(
         "CLIENT", "KILL", "ID", Regex.Match(await Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), "id=([0-9]+) .* name= ").Groups[1].Value);
+
+    /// <summary>Both workers use the same lease duration, because a follower waits out the longest term that it has seen.</summary>
+    private async Task<(long Token, int Worker)> StartLeaderAndFollowerAsync(WorkerProcesses workers, TimeSpan lease)
+    {
+        workers.AddRange(Enumerable.Range(1, 2).Select(number => new WorkerProcess(
+            $"--store redis --lock-name {Election} --node-id n{number} --lease-duration {lease.TotalSeconds}s --replace-dead false --replace-disconnected true",
+            $"ConnectionStrings__redis={Server.ConnectionString}")));
+        (long Token, int Worker) leader = default;
+        await Wait.UntilAsync(
+            async () => (leader = await HolderAsync()).Token > 0 && await WaitingAsync() == 1,
+            "one worker leads and the other waits", workers.Printed, WorkerProcess.StartTimeout);
+        await UntilSeenConnectedAsync(leader.Token);
+        return leader;
+    }
+
+    private Task UntilReplacedAsync(long token, WorkerProcesses workers, TimeSpan timeout) =>
+        Wait.UntilAsync(async () => (await HolderAsync()).Token > token, "the follower leads", workers.Printed, timeout);
+
+    private async Task<(long Token, int Worker)> HolderAsync() =>
+        Regex.Match((string?)await Admin.StringGetAsync(Key("seat")) ?? "", "^([0-9]+):n([0-9])#") is { Success: true } holder
+            ? (long.Parse(holder.Groups[1].Value, CultureInfo.InvariantCulture), holder.Groups[2].Value[0] - '1')
+            : default;
 }

@@ -37,6 +37,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(DeadLeaderTests),
         nameof(FaultsOnEtcd),
         nameof(NodeRecordsTests),
+        nameof(Redis.DisconnectedTests),
         nameof(TransitionsTests),
     ];
 

@@ -8,7 +8,7 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Workers;
 
 /// <summary>Workers of an earlier release and of this one, side by side on one store, as in a rolling update and in its rollback.</summary>
-/// <param name="toNew">Whether the new version replaces the old one. The two directions are separate classes so that they run concurrently.</param>
+/// <param name="toNew">Whether the new version replaces the old one. In both directions, the leadership passes from each version to the other.</param>
 public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
@@ -159,4 +159,5 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
 
 public sealed class ForwardRollingUpdateTests() : RollingUpdateTests(toNew: true);
 
+[FullTier]
 public sealed class BackwardRollingUpdateTests() : RollingUpdateTests(toNew: false);
