@@ -38,7 +38,7 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("run bench --quick", "/tests/Benchmarks --configuration Release -- --quick")]
     [InlineData("test --once", "dotnet test AspireElection.sln")]
     [InlineData("test --only Stores.Tests --filter Name=A", "dotnet test tests/Stores.Tests --filter Name=A")]
-    [InlineData("test integration --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:2 --no-build --blame-hang-timeout 9m --blame-hang-dump-type none --filter (Name=A)&Run=integration&Run!=all")]
+    [InlineData("test integration --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --no-build --blame-hang-timeout 9m --blame-hang-dump-type none --filter (Name=A)&Run=integration&Run!=all")]
     [InlineData("test all --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- xUnit.MaxParallelThreads=2")]
     public async Task What_is_right_is_handed_on(string command, string told)
     {
