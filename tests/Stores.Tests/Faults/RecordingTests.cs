@@ -5,7 +5,7 @@ namespace AspireElection.Faults;
 /// <summary>The recorder can fail: made-up recordings of wrong elections, and of right ones that look nearly like them.</summary>
 public sealed class RecordingTests
 {
-    private readonly Recording _recording = new();
+    private readonly Recording _recording = new((_, _) => TimeSpan.Zero);
 
     [Fact]
     public void A_hand_over_is_nothing_to_complain_about()

@@ -7,7 +7,8 @@ namespace AspireElection.Faults.Harness;
 /// answer says what was true at some instant between question and answer, so only what is certain counts. A process
 /// that answers yes twice for one term led all the time between, because a no is for good (which is checked as well).
 /// </summary>
-internal sealed class Recording
+/// <param name="excused">How much of an interval a stall of the machine explains. The default is the measured <see cref="Lateness"/>.</param>
+internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = null)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Process, long Term), Reign> _reigns = [];
@@ -212,7 +213,7 @@ internal sealed class Recording
     private void CompareJobs(TimeSpan from, TimeSpan to, string what, List<string> violations)
     {
         var overlap = to - from;
-        if (overlap > Lateness.Excused(from, to) && !IsAllowed(from, overlap))
+        if (overlap > (excused ?? Lateness.Excused)(from, to) && !IsAllowed(from, overlap))
             violations.Add(Text(from, $"{what} for {overlap.TotalMilliseconds:0.0} ms"));
     }
 
