@@ -78,7 +78,9 @@ public sealed class OpenPagesTests(RedisRun run)
     [Fact]
     public async Task An_error_that_somebody_reads_stays_open_and_in_focus_while_rows_come_and_go()
     {
-        await run.AgreeAsync();
+        // The silent page keeps what it was first served, so the page application must already know the jobs.
+        await using var live = await run.OpenSettledAsync(admin: false);
+        await AspireRun.Expect(live.Page.Locator("tr[id^='job-']").Nth(2)).ToBeVisibleAsync();
         await using var page = await run.OpenAsync(extra: Script.SilentStream);
         await page.Page.EvaluateAsync("""
             () => {
