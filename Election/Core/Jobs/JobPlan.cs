@@ -30,6 +30,8 @@ internal sealed class JobPlan
         _state = written ?? new JobState { Job = Job.Name, Schedule = schedule.ToString() };
         if (schedule.Version is { } wanted && _state.HidesSuccess(wanted, runs))
             (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { DoneVersion = wanted, LastError = null, Interrupted = 0 }, true);
+        else if (_state.HidesCompletion(_runs))
+            (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { State = "waiting", Interrupted = 0 }, true);
         else if (_state.State == "running")
             TakeAsInterrupted();
         if (schedule.Version is { } version && version == _state.DoneVersion)

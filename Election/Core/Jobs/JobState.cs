@@ -100,6 +100,10 @@ public sealed record JobState
     internal bool HidesSuccess(string version, IReadOnlyList<PastRun> runs) => DoneVersion != version
         && runs is [.., { Outcome: JobRun.Done } last] && last.Version == version && last.Term == LastTerm && last.Started >= LastRun;
 
+    /// <summary>Whether this is the delayed record of a run's start, which has overwritten the result of the same run.</summary>
+    internal bool HidesCompletion(IReadOnlyList<PastRun> runs) =>
+        State == "running" && runs is [.., { Outcome: JobRun.Done } last] && last.Term == LastTerm && last.Started == LastRun;
+
     internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
 
     /// <summary>

@@ -32,12 +32,17 @@ internal static class EtcdLease
     /// while the others have elected another and let the lease end. A step is answered only by who is in touch with the majority; the same
     /// member, asked next, is replaced after that step at the earliest, and a new leader gives each lease its whole duration again.
     /// </summary>
-    /// <returns>From when on the lease lasts for its whole duration; null when there is no such lease any more.</returns>
+    /// <returns>
+    /// From when on the lease lasts for its whole duration. Null if there is no such lease any more, or if <c>isHeld</c> rejects the step's result.
+    /// </returns>
     public static async ValueTask<(Answer<TxnResponse> Done, long? KeptAt)> DoAndKeepAsync(
-        this EtcdCalls calls, Txn step, long lease, TimeSpan bound, CancellationToken cancellationToken)
+        this EtcdCalls calls, Txn step, long lease, TimeSpan bound, CancellationToken cancellationToken, Func<Answer<TxnResponse>, bool>? isHeld = null)
     {
         var keeping = calls.TryKeepAliveAsync(lease, bound, cancellationToken);
         var done = await calls.DoAsync(step, cancellationToken, bound);
+        // A leader whose key is gone must step down now, not one round trip later.
+        if (isHeld?.Invoke(done) == false)
+            return (done, null);
         if (await keeping is { } beside && WasKeptBeside(beside, done))
             return (done, Math.Min(beside.SentAt, done.SentAt));
         var after = await calls.AskAsync(KeepAlive(lease), bound, cancellationToken, only: done.Connection);

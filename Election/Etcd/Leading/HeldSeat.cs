@@ -50,8 +50,9 @@ internal sealed class HeldSeat : IDisposable
     /// </summary>
     public async ValueTask<RenewAnswer> RenewAsync(TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
-        var (look, keptAt) = await _calls.DoAndKeepAsync(Txn.Of(Txn.Get(_record.Key)), _record.Lease, RequestBound.Of(leaseDuration), cancellationToken);
-        return keptAt is not null && look.KeyOf(0).Created == _record.Created ? RenewAnswer.Renewed : RenewAnswer.Lost;
+        var (_, keptAt) = await _calls.DoAndKeepAsync(
+            Txn.Of(Txn.Get(_record.Key)), _record.Lease, RequestBound.Of(leaseDuration), cancellationToken, isHeld: look => look.KeyOf(0).Created == _record.Created);
+        return keptAt is null ? RenewAnswer.Lost : RenewAnswer.Renewed;
     }
 
     public async ValueTask ReleaseAsync(CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Tests.Simulation;
 using static AspireElection.Tests.Jobs.JobNodes;
 
@@ -63,6 +64,21 @@ public sealed class InterruptedJobsTests
         var state = await nodes.StateAsync();
         Assert.Equal(8, state.Runs);
         Assert.Equal(left == "running" ? ["new", "old", "new"] : ["new", "new"], state.LastRuns.Select(r => r.Node));
+    }, Hour * 2);
+
+    [Fact]
+    public void A_completed_periodic_run_is_not_repeated_when_the_record_of_its_start_arrives_last() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var (term, started) = (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
+        var start = new JobState { Job = "job", Schedule = "every 3600s", State = "running", LastRun = started, NextRun = started + Hour, LastTerm = 1, LastNode = "old" };
+        await nodes.Nodes.Store.WriteAsync(term, "jobs/job/runs", PastRun.ToJson([new PastRun { Started = started, Node = "old", Term = 1, Outcome = "done" }]), default);
+        await nodes.Nodes.Store.WriteAsync(term, "jobs/job", start.ToJson(), default);
+
+        await nodes.LeaderAsync("node-1", Every("job", 3600, nodes.NoteBegin));
+        await world.PassAsync(Hour * 1.5);
+
+        Assert.Equal([3600], nodes.Begins.Select(at => Math.Round(at)));
     }, Hour * 2);
 
     [Fact]

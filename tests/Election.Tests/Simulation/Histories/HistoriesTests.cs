@@ -40,6 +40,10 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(3247, StoreKind.Queue)]
     [InlineData(5219, StoreKind.Queue)]
     [InlineData(11189, StoreKind.Queue)]
+    [InlineData(94811, StoreKind.Queue)]
+    [InlineData(61227, StoreKind.Session)]
+    [InlineData(93609, StoreKind.Session)]
+    [InlineData(87796, StoreKind.Folder)]
     public void A_history_beyond_the_usual_ones_that_once_failed_keeps_every_rule(int seed, object store) =>
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 

@@ -42,8 +42,9 @@ internal sealed class JobsNeitherLostNorDoubled(History history) : Checker(histo
         {
             // Of a run whose begin was not written, or was lost with the data, the end is all that is known.
             if (_last?.LastRun != state.LastRun)
-                (_last, _lastAt, _lastMadeUp) = (state, Now, true);
-            _lastEnded = state.Interrupted == 0;
+                (_last, _lastMadeUp) = (state, true);
+            // A term that was granted before the end arrived knows only the begin, and repeats the run.
+            (_lastAt, _lastEnded) = (Now, state.Interrupted == 0);
         }
     }
 
@@ -76,7 +77,7 @@ internal sealed class JobsNeitherLostNorDoubled(History history) : Checker(histo
     {
         var (last, at, counts) = (_last, _lastAt, _lastEnded && !_lastMadeUp);
         // One that was interrupted is made up for at once, and the schedule stays.
-        (_last, _lastAt, _lastMadeUp, _lastEnded) = (state, Now, last is not null && !_lastEnded, false);
+        (_last, _lastAt, _lastMadeUp, _lastEnded) = (state, Now, state.Interrupted > 0 || (last is not null && !_lastEnded), false);
         if (last is null || !counts || !History.Plan.WallsAgree)
             return;
         // What was on its way when the term was granted could not be known to it.
