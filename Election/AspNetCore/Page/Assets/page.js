@@ -258,8 +258,8 @@
     if (Date.now() - Math.max(heardAt, openedAt) > silence) tell("gone");
     if (source.readyState === EventSource.CLOSED) openAnew();
   }, 2000);
-  // What is of a time when the dashboard still answered does not go on.
+  // Counters stop while the page is hidden or the dashboard is unavailable, because their data is not current.
   const often = matchMedia("(prefers-reduced-motion: reduce)").matches ? 1000 : 100;
-  setInterval(() => { if (link.dataset.link === "live") runDown(); }, often);
-  setInterval(() => { if (link.dataset.link === "live") count(); }, 500);
+  setInterval(() => { if (source && link.dataset.link === "live") runDown(); }, often);
+  setInterval(() => { if (source && link.dataset.link === "live") count(); }, 500);
 })();
