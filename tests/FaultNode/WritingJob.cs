@@ -14,7 +14,7 @@ namespace AspireElection.FaultNodes;
 /// </summary>
 internal sealed class WritingJob(WorkerSettings settings, IRegister register, LineWriter lines, TimeProvider clock) : ILeaderJob
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1" ? 5 : 20);
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan WriteLimit = TimeSpan.FromMilliseconds(500);
 

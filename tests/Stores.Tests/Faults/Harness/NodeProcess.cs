@@ -7,7 +7,8 @@ namespace AspireElection.Faults.Harness;
 /// <summary>One life of a node: its process, and what it prints and answers, which goes into the recording.</summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
+    /// <summary>The second tier samples less often to save CPU. The event lines give the exact interval of every term in both tiers.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 30);
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
 

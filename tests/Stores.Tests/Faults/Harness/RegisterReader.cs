@@ -3,7 +3,7 @@ namespace AspireElection.Faults.Harness;
 /// <summary>Reads the fenced register for as long as it lives.</summary>
 internal sealed class RegisterReader : IAsyncDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 20);
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
 
     private readonly Ground _ground;

@@ -20,7 +20,7 @@ internal static class RunClock
         {
             if (Now > end)
                 throw new TimeoutException($"Not within {limit.TotalSeconds:0.0} s: {what()}");
-            await Task.Delay(TimeSpan.FromMilliseconds(2));
+            await Task.Delay(TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 2 : 10));
         }
     }
 }
