@@ -1,4 +1,3 @@
-using AspireElection.Jobs;
 using AspireElection.Neighbours;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -58,7 +57,7 @@ public sealed partial class Candidate : IAsyncDisposable, INode
         TimeProvider clock,
         ElectionThreads threads,
         Random random,
-        bool isRehearsal = false)
+        CandidatePurpose purpose = CandidatePurpose.Application)
     {
         if (ElectionOptionsValidator.Problems(election, options) is { Count: > 0 } problems)
             throw new ArgumentException(string.Join("; ", problems.Select(p => $"{p.Setting} is {p.Value}; allowed: {p.Allowed}")));
@@ -67,10 +66,11 @@ public sealed partial class Candidate : IAsyncDisposable, INode
         _unread = options;
         _priority = options.Priority;
         // In simulated time nobody dies.
-        _replacesDead = options is { ReplacesDeadAtOnce: true, Observer: false } && !isRehearsal && threads == ElectionThreads.OfProcess && OutlivesProcesses(store);
+        _replacesDead = options is { ReplacesDeadAtOnce: true, Observer: false } && purpose != CandidatePurpose.WarmUp && threads == ElectionThreads.OfProcess && OutlivesProcesses(store);
         _replacesDisconnected = options.ReplacesDisconnectedAtOnce && store.Kind == "redis";
         Id = CandidateId.New(options.NodeId, options.InstanceId, random, _replacesDead ? LifeSocket.Name : null);
-        var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isRehearsal);
+        var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted: purpose != CandidatePurpose.Application);
+        IsForMigrations = purpose == CandidatePurpose.Migrations;
         _with = new ElectionContext(
             election, store, LeadershipTimes.From(options), clock, threads, random, SteadyLogger.Of(logger), telemetry, this);
         if (options.Announcements is { } announcements)
@@ -149,7 +149,9 @@ public sealed partial class Candidate : IAsyncDisposable, INode
     /// <summary>Where the election lives.</summary>
     public IElectionStore Store => _with.Store;
 
-    internal LeaderJobs? Jobs { get; set; }
+    internal ElectionContext Context => _with;
+
+    private bool IsForMigrations { get; }
 
     internal ElectionTelemetry Telemetry => _with.Telemetry;
 
@@ -185,7 +187,11 @@ public sealed partial class Candidate : IAsyncDisposable, INode
     /// <param name="cancellationToken">Ends the waiting; the candidate goes on standing.</param>
     /// <exception cref="InvalidOperationException">The node is an observer (<see cref="ElectionOptions.Observer"/>): it would wait for ever.</exception>
     /// <exception cref="OperationCanceledException">The token was cancelled, or the candidate is stopped.</exception>
-    public async Task<Leadership> CampaignAsync(CancellationToken cancellationToken = default) => (await UntilLeadingAsync(cancellationToken)).Hold();
+    public async Task<Leadership> CampaignAsync(CancellationToken cancellationToken = default)
+    {
+        using var detached = CallerContext.Leave();
+        return (await UntilLeadingWithMigrationsAsync(cancellationToken)).Hold();
+    }
 
     /// <summary>As <see cref="CampaignAsync"/>, for who does nothing under the leadership that somebody has to wait for.</summary>
     internal async Task<Leadership> UntilLeadingAsync(CancellationToken cancellationToken = default)
@@ -277,10 +283,15 @@ public sealed partial class Candidate : IAsyncDisposable, INode
     public Task StopAsync(CancellationToken cancellationToken) => StopAsync().WaitAsync(cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync() => await StopAsync();
+    public async ValueTask DisposeAsync()
+    {
+        using var detached = CallerContext.Leave();
+        await StopAsync();
+    }
 
     private async Task StopOnceAsync(TaskCompletionSource stopped)
     {
+        using var detached = CallerContext.Leave();
         try
         {
             await StopAllAsync();
@@ -295,6 +306,7 @@ public sealed partial class Candidate : IAsyncDisposable, INode
     {
         // Campaigning goes no further: a node that is alone would take the seat again that it gives back.
         _standsDown = true;
+        var migrationsStopped = Migrator?.StopAsync() ?? Task.CompletedTask;
         // The leadership first: cancelled campaigning must not be mistaken for the end of a leadership that has to drain.
         await ResignAsync(Volatile.Read(ref _leaderLoop), LossReason.Stopped);
         _campaign.Stop();
@@ -310,6 +322,7 @@ public sealed partial class Candidate : IAsyncDisposable, INode
             await _heartbeat.LeaveAsync();
         }
 
+        await migrationsStopped;
         Changes.Complete();
         if (_callbacks is { } callbacks)
             await callbacks.EndAsync();
@@ -333,7 +346,10 @@ public sealed partial class Candidate : IAsyncDisposable, INode
     internal bool StartIfNew()
     {
         lock (_leaving)
+        {
+            _admission?.AdmitAll();
             return !_isStarted && _stopped is null && Start();
+        }
     }
 
     private bool Start()
@@ -341,7 +357,7 @@ public sealed partial class Candidate : IAsyncDisposable, INode
         _isStarted = true;
         _with.Telemetry.Register();
         // Callbacks and work may be added until the start; what else was set has been read.
-        _whileLeading = (IReadOnlyList<Func<Leadership, Task>>?)_unread!.WorkIfAny ?? [];
+        _whileLeading = _unread!.WorkIfAny is { } work ? work.ConvertAll(WhenAdmitted) : Array.Empty<Func<Leadership, Task>>();
         if (_unread.CallbacksIfAny is { } calls)
             StartCallbacks(calls);
         _unread = null;
@@ -349,13 +365,14 @@ public sealed partial class Candidate : IAsyncDisposable, INode
         _ = Apart.Start(_heartbeat.BeginAsync);
         _campaigning = _watchesOnly ? Task.CompletedTask : Apart.Start(CampaignForEverAsync);
         _listening = _leaderMonitor is null ? Task.CompletedTask : _with.Threads.Start(() => _leaderMonitor.RunAsync(_leaving.Token));
+        Migrator?.Prepare();
         return true;
     }
 
     private Role RoleOf(bool leads, Leader? seen) =>
         leads ? Role.Leader
         : !_isStarted || _campaign.Stops ? Role.Stopped
-        : _watchesOnly ? Role.Observer
+        : _watchesOnly || _campaign.IsSuspended ? Role.Observer
         : seen is null || _leaderMonitor?.Misses(seen) == true ? Role.Candidate
         : Role.Follower;
 }

@@ -78,6 +78,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// <summary>Resigns: tells the work to stop, waits for it within the drain limit, then gives the seat to a successor.</summary>
     public ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         // Whoever disposes what it did not get from a campaign lets go of nothing.
         if (Interlocked.Decrement(ref _holders) < 0)
             Interlocked.Increment(ref _holders);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
@@ -12,18 +13,23 @@ public sealed partial class EtcdStore
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         var root = EtcdKeys.Ledger(election);
         var answer = await _calls.DoAsync(Txn.Of(Txn.GetAll(root + prefix)), cancellationToken);
         return answer.KeysOf(0).ToDictionary(k => k.Key[root.Length..], k => k.Value, StringComparer.Ordinal);
     }
 
     /// <inheritdoc/>
-    public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
+    public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
         await WriteAsync(term, EtcdKeys.Ledger(term.Election) + key, _ => value, repeatable: true, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public async ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
         await WriteAsync(
             term,
@@ -36,6 +42,7 @@ public sealed partial class EtcdStore
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         var answer = await _calls.DoAsync(Txn.Of(Txn.Get(EtcdKeys.Log(election, log))), cancellationToken);
         return Entries(answer.KeyOf(0).Value);
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
+using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
@@ -15,6 +16,7 @@ public sealed partial class EtcdStore
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
         var key = EtcdKeys.Member(self.Election, self.Id);
         if (!_joined.TryGetValue((self.Election, self.Id), out var joined))
@@ -41,12 +43,16 @@ public sealed partial class EtcdStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
-        HearMembers(election, (await _calls.DoAsync(Txn.Of(Txn.GetAll(EtcdKeys.Members(election))), cancellationToken)).KeysOf(0));
+    public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return HearMembers(election, (await _calls.DoAsync(Txn.Of(Txn.GetAll(EtcdKeys.Members(election))), cancellationToken)).KeysOf(0));
+    }
 
     /// <inheritdoc/>
     public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         _joined.TryRemove((election, id), out _);
         await _calls.DoAsync(Txn.Of(Txn.Delete(EtcdKeys.Member(election, id))), cancellationToken);
     }
@@ -54,6 +60,7 @@ public sealed partial class EtcdStore
     /// <inheritdoc/>
     public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         var removed = 0;
         await ListAsync(election, cancellationToken);
         foreach (var (key, modified) in Silent(election).For(nodeTimeout))

@@ -61,6 +61,7 @@ public sealed partial class EtcdStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         // A term that ended in silence was neither renewed to its loss nor released: nothing else ends its watch.
         _held.RemoveAny(candidacy.Election, candidacy.Id)?.Dispose();
@@ -73,6 +74,7 @@ public sealed partial class EtcdStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         if (_held.Of(term) is not { } seat)
             return RenewAnswer.Lost;
         var answer = await seat.RenewAsync(leaseDuration, cancellationToken);
@@ -84,6 +86,7 @@ public sealed partial class EtcdStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         if (_held.Remove(term) is { } seat)
         {
             await seat.ReleaseAsync(cancellationToken);
@@ -103,6 +106,7 @@ public sealed partial class EtcdStore : IElectionStore
     /// <summary>Closes the connections to the server; seats that are still held end with their leases.</summary>
     public ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         foreach (var seat in _held.All)
             seat.Dispose();
         lock (_gate)

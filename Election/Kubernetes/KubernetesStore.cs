@@ -66,6 +66,7 @@ public sealed class KubernetesStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         await _rights.CheckAsync(cancellationToken);
         return await Of(candidacy.Election).Seat.AcquireAsync(candidacy, cancellationToken);
@@ -74,6 +75,7 @@ public sealed class KubernetesStore : IElectionStore
     /// <inheritdoc/>
     public ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         return Of(term.Election).Seat.RenewAsync(term, leaseDuration, cancellationToken);
     }
@@ -81,6 +83,7 @@ public sealed class KubernetesStore : IElectionStore
     /// <inheritdoc/>
     public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         return Of(term.Election).Seat.ReleaseAsync(term, cancellationToken);
     }
@@ -92,29 +95,43 @@ public sealed class KubernetesStore : IElectionStore
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
         return Of(self.Election).Members.HeartbeatAsync(self, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
-        Of(election).Members.ListAsync(cancellationToken);
+    public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return Of(election).Members.ListAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        Of(election).Members.LeaveAsync(id, cancellationToken);
+    public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return Of(election).Members.LeaveAsync(id, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
-        Of(election).Members.RemoveStaleAsync(nodeTimeout, cancellationToken);
+    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return Of(election).Members.RemoveStaleAsync(nodeTimeout, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
-        (await Of(election).Ledger.ReadAsync(cancellationToken)).Read(prefix);
+    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return (await Of(election).Ledger.ReadAsync(cancellationToken)).Read(prefix);
+    }
 
     /// <inheritdoc/>
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         return Of(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value, repeatable: true, cancellationToken);
     }
@@ -122,18 +139,23 @@ public sealed class KubernetesStore : IElectionStore
     /// <inheritdoc/>
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         return Of(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep), repeatable: false, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        (await Of(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return (await Of(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
+    }
 
     /// <summary>Closes the connections to the server; seats that are still held end with their leases.</summary>
     public ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         _disposed = true;
         if (_ownsClient)
             _client.Dispose();

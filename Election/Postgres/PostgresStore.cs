@@ -14,7 +14,7 @@ namespace AspireElection.Stores.Postgres;
 /// The tables (<c>election_terms</c>, <c>election_marker</c>, <c>election_waiters</c>, <c>node_records</c>, <c>election_ledger</c>,
 /// <c>election_ledger_fence</c>, <c>election_log</c>) are created in <see cref="Schema"/>; elections in two schemas know nothing of each other.
 /// </remarks>
-public sealed class PostgresStore : IElectionStore
+public sealed class PostgresStore : IElectionStore, IDatabaseStore
 {
     private const int MostLockSessions = 64;
 
@@ -80,6 +80,7 @@ public sealed class PostgresStore : IElectionStore
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         return _seats.AcquireAsync(candidacy, cancellationToken);
     }
@@ -89,58 +90,92 @@ public sealed class PostgresStore : IElectionStore
     /// Lost as soon as the term's session has ended. A caller that cancels leaves the heartbeat under way and the
     /// session unharmed; the next renewal is sent after the server has answered the one before.
     /// </remarks>
-    public ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
-        _seats.RenewAsync(term, leaseDuration, cancellationToken);
+    public ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _seats.RenewAsync(term, leaseDuration, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) =>
-        _seats.ReleaseAsync(term);
+    public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _seats.ReleaseAsync(term);
+    }
 
     /// <inheritdoc/>
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         _observers.ObserveAsync(election, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
-        _membership.HeartbeatAsync(self, cancellationToken);
+    public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _membership.HeartbeatAsync(self, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
-        _membership.ListAsync(election, cancellationToken);
+    public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _membership.ListAsync(election, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        _membership.LeaveAsync(election, id, cancellationToken);
+    public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _membership.LeaveAsync(election, id, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
-        _membership.RemoveStaleAsync(election, nodeTimeout, cancellationToken);
+    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _membership.RemoveStaleAsync(election, nodeTimeout, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
-        _ledger.ReadAsync(election, prefix, cancellationToken);
+    public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.ReadAsync(election, prefix, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        _ledger.WriteAsync(term, key, value, cancellationToken);
+    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.WriteAsync(term, key, value, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
-        _ledger.AppendAsync(term, log, entry, keep, cancellationToken);
+    public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.AppendAsync(term, log, entry, keep, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        _ledger.ReadLogAsync(election, log, cancellationToken);
+    public ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.ReadLogAsync(election, log, cancellationToken);
+    }
 
     /// <summary>Ends all waiting, and closes every session and with it every seat; an own data source as well.</summary>
     public async ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         await _seats.DisposeAsync();
         await _observation.DisposeAsync();
         _pool.Dispose();
         if (_own is not null)
             await _own.DisposeAsync();
     }
+
+    async Task<DatabaseCreation?> IDatabaseStore.CreateIfMissingAsync(StoreUnavailableException failure, CancellationToken cancellationToken) =>
+        failure.InnerException is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } ? await MissingDatabase.CreateAsync(_settings.Source, cancellationToken) : null;
 
     internal static int CheckLockSessions(int lockSessions)
     {

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using AspireElection.Stores.Quorum.Replicated;
 using AspireElection.Stores.Quorum.Transport;
 using AspireElection.Stores.Quorum.Wire;
+using AspireElection.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Stores.Quorum;
@@ -39,7 +40,10 @@ public sealed class QuorumClient : IAsyncDisposable
 
     /// <summary>The seat as a majority knows it, and each change of it; looked at four times a second.</summary>
     /// <exception cref="StoreUnavailableException">There is no majority.</exception>
-    public async IAsyncEnumerable<Sighting> ObserveAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
+        CallerContext.Leave(ObservePeersAsync(election, cancellationToken));
+
+    private async IAsyncEnumerable<Sighting> ObservePeersAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         SeatView? told = null;
         while (true)
@@ -68,6 +72,7 @@ public sealed class QuorumClient : IAsyncDisposable
     /// <exception cref="StoreUnavailableException">There is no majority.</exception>
     public async Task<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         var members = new MemberTable(election, _clock);
         await MajorityAsync(election, Question.Members, members.ToBytes(), (_, answer) => members.TryMerge(answer), cancellationToken);
         return members.List();
@@ -75,16 +80,26 @@ public sealed class QuorumClient : IAsyncDisposable
 
     /// <summary>Everything in the ledger whose key starts with <paramref name="prefix"/>.</summary>
     /// <exception cref="StoreUnavailableException">There is no majority, or it cannot tell before somebody leads.</exception>
-    public async Task<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
-        LedgerQuery.Values(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
+    public async Task<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return LedgerQuery.Values(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
+    }
 
     /// <summary>A log's entries, oldest first.</summary>
     /// <exception cref="StoreUnavailableException">There is no majority, or it cannot tell before somebody leads.</exception>
-    public async Task<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        LedgerQuery.Log(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
+    public async Task<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return LedgerQuery.Log(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
+    }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _connections.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        using var detached = CallerContext.Leave();
+        return _connections.DisposeAsync();
+    }
 
     private async Task<byte[]> ReadAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
     {

@@ -25,6 +25,7 @@ public sealed partial class QuorumStore
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(prefix);
         return LedgerQuery.Values(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
     }
@@ -32,17 +33,22 @@ public sealed partial class QuorumStore
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(log);
         return LedgerQuery.Log(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
     }
 
     /// <inheritdoc/>
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        WriteAsync(term, new LedgerCommand(key, value, null), cancellationToken);
+    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return WriteAsync(term, new LedgerCommand(key, value, null), cancellationToken);
+    }
 
     /// <inheritdoc/>
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
         return WriteAsync(term, new LedgerCommand(log, entry, keep), cancellationToken);
     }
@@ -55,6 +61,7 @@ public sealed partial class QuorumStore
     /// <exception cref="StoreUnavailableException">Nobody leads, or the peer does not answer or is too far behind.</exception>
     public async Task MakeEligibleAsync(string election, string peer, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         if (!_peers.All.Contains(peer))
             throw new ArgumentException($"'{peer}' is no peer; there are {string.Join(", ", _peers.All)}", nameof(peer));
         var why = await AskLeaderAsync(

@@ -1,3 +1,5 @@
+using AspireElection.Timing;
+
 namespace AspireElection.Stores.Quorum;
 
 /// <content>What a majority has to answer: who the members are, and who holds the seat.</content>
@@ -9,18 +11,23 @@ public sealed partial class QuorumStore
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
         MembersOf(self.Election).Beat(self);
         return await ExchangeAsync(self.Election, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
-        await ExchangeAsync(election, cancellationToken);
+    public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return await ExchangeAsync(election, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         // What others know of it is asked first: only a row can be marked.
         await ExchangeAsync(election, cancellationToken);
         MembersOf(election).Leave(id);
@@ -30,6 +37,7 @@ public sealed partial class QuorumStore
     /// <inheritdoc/>
     public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         await ExchangeAsync(election, cancellationToken);
         var removed = MembersOf(election).RemoveStale(nodeTimeout);
         if (removed > 0)

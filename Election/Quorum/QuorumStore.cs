@@ -5,6 +5,7 @@ using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.Storage;
 using AspireElection.Stores.Quorum.Transport;
 using AspireElection.Stores.Quorum.Wire;
+using AspireElection.Timing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -22,7 +23,7 @@ namespace AspireElection.Stores.Quorum;
 /// sent for renewals only, so that a leader that forgets to renew is followed by another.
 /// </para>
 /// </remarks>
-public sealed partial class QuorumStore : IElectionStore
+public sealed partial class QuorumStore : IElectionStore, IPeerStore
 {
     private const int MostElections = 1000;
 
@@ -70,6 +71,8 @@ public sealed partial class QuorumStore : IElectionStore
     public string Promise =>
         "one leader at a time while no data folder is lost or set back, whatever happens to a minority; stale writes are refused in any case";
 
+    bool IPeerStore.NeedsListener => _peers.Others.Count > 0;
+
     /// <summary>This peer's id.</summary>
     public string NodeId => _peers.Self;
 
@@ -85,6 +88,7 @@ public sealed partial class QuorumStore : IElectionStore
     /// </summary>
     public Task ServeAsync(WebSocket socket, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(socket);
         return _connections.ServeAsync(socket, cancellationToken);
     }
@@ -93,11 +97,16 @@ public sealed partial class QuorumStore : IElectionStore
     /// Ends all connections after what is still to be sent, within half a second. For a host that stops and whose web server
     /// waits for open requests; the store is of no more use then.
     /// </summary>
-    public Task CloseLinesAsync() => _connections.CloseAsync();
+    public Task CloseLinesAsync()
+    {
+        using var detached = CallerContext.Leave();
+        return _connections.CloseAsync();
+    }
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         return await Of(candidacy.Election).AcquireAsync(candidacy, cancellationToken);
     }
@@ -105,6 +114,7 @@ public sealed partial class QuorumStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         return await Of(term.Election).RenewAsync(term, leaseDuration, cancellationToken);
     }
@@ -112,12 +122,16 @@ public sealed partial class QuorumStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         await Of(term.Election).ReleaseAsync(term, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<Sighting> ObserveAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
+        CallerContext.Leave(ObserveGroupAsync(election, cancellationToken));
+
+    private async IAsyncEnumerable<Sighting> ObserveGroupAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var group = Of(election);
         using var news = group.Subscribe();
@@ -141,6 +155,7 @@ public sealed partial class QuorumStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
             return;
         foreach (var group in _groups.Values)

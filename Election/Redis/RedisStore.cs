@@ -89,6 +89,7 @@ public sealed class RedisStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         var place = new RedisPlaceInLine(_calls, _clock, _confirmation, candidacy);
         var entry = KeyValuePair.Create((candidacy.Election, candidacy.Id), place);
@@ -110,6 +111,7 @@ public sealed class RedisStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         var connection = _held.Of(term)?.Connection;
         if (connection is { HasClosed: true })
         {
@@ -138,6 +140,7 @@ public sealed class RedisStore : IElectionStore
     /// <inheritdoc/>
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         Forget(term);
         await _calls.SeatAsync(
             RedisScript.Release, term.Election, term.Candidate.ToString(), [term.Token], RequestBound.Longest, cancellationToken);
@@ -150,43 +153,66 @@ public sealed class RedisStore : IElectionStore
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
         return _members.HeartbeatAsync(self, _places.ContainsKey((self.Election, self.Id)), cancellationToken);
     }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
-        _members.ListAsync(election, cancellationToken);
+    public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _members.ListAsync(election, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        _members.LeaveAsync(election, id, cancellationToken);
+    public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _members.LeaveAsync(election, id, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
-        _members.RemoveStaleAsync(election, nodeTimeout, cancellationToken);
+    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _members.RemoveStaleAsync(election, nodeTimeout, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
-        string election, string prefix, CancellationToken cancellationToken) =>
-        _ledger.ReadAsync(election, prefix, cancellationToken);
+        string election, string prefix, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.ReadAsync(election, prefix, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        _ledger.WriteAsync(term, key, value, cancellationToken);
+    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.WriteAsync(term, key, value, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
-        _ledger.AppendAsync(term, log, entry, keep, cancellationToken);
+    public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.AppendAsync(term, log, entry, keep, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<string>> ReadLogAsync(
-        string election, string log, CancellationToken cancellationToken) =>
-        _ledger.ReadLogAsync(election, log, cancellationToken);
+        string election, string log, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.ReadLogAsync(election, log, cancellationToken);
+    }
 
     /// <summary>Stops listening to the client, which stays open.</summary>
     public ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         _connection.Dispose();
         foreach (var seat in _held.All)
             seat.Connection?.End();

@@ -3,7 +3,7 @@
 using AspireElection.Hosting;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.AddElection("shop").UseRedis("redis").AddLeaderService<Shipping>();
+builder.AddElection("shop").UseRedis("redis").AddHostedService<Shipping>();
 builder.Services.AddHealthChecks().AddElection("shop");
 
 var app = builder.Build();

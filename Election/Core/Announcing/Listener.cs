@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using AspireElection.Timing;
 
 namespace AspireElection;
 
@@ -21,7 +22,10 @@ public sealed class Listener : IDisposable
 
     /// <summary>The announcements in order, until this listener is disposed; never one of an older term after a newer one.</summary>
     /// <param name="cancellationToken">Ends the reading with an <see cref="OperationCanceledException"/>; the listener stays.</param>
-    public async IAsyncEnumerable<Announcement> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<Announcement> ReadAsync(CancellationToken cancellationToken = default) =>
+        CallerContext.Leave(ReadAnnouncementsAsync(cancellationToken));
+
+    private async IAsyncEnumerable<Announcement> ReadAnnouncementsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var announcement in _announcements.ReadAsync(cancellationToken))
         {

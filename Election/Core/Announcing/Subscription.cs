@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using AspireElection.Timing;
 
 namespace AspireElection;
 
@@ -29,7 +30,10 @@ public sealed class Subscription<T> : IDisposable
     /// broke.
     /// </summary>
     /// <param name="cancellationToken">Ends the reading with an <see cref="OperationCanceledException"/>; the subscription stays.</param>
-    public async IAsyncEnumerable<T> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<T> ReadAsync(CancellationToken cancellationToken = default) =>
+        CallerContext.Leave(ReadQueueAsync(cancellationToken));
+
+    private async IAsyncEnumerable<T> ReadQueueAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (await WaitAsync(cancellationToken))
         {

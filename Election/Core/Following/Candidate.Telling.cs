@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AspireElection.Timing;
 
 namespace AspireElection;
 
@@ -43,7 +44,10 @@ public sealed partial class Candidate
     /// Every change from now on, in order, until the candidate is stopped. A reader that falls more than 256 changes
     /// behind loses the oldest, which is counted.
     /// </summary>
-    public async IAsyncEnumerable<ElectionChange> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<ElectionChange> ObserveAsync(CancellationToken cancellationToken = default) =>
+        CallerContext.Leave(ReadChangesAsync(cancellationToken));
+
+    private async IAsyncEnumerable<ElectionChange> ReadChangesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var changes = Changes.Subscribe();
         await foreach (var change in changes.ReadAsync(cancellationToken))

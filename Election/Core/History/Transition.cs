@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using AspireElection.Stores;
+using AspireElection.Timing;
 
 namespace AspireElection.History;
 
@@ -77,6 +78,7 @@ public sealed record Transition
     /// <summary>The transitions that the ledger holds, oldest first, one for each term; asks the store.</summary>
     public static async Task<IReadOnlyList<Transition>> ReadAllAsync(ILedger ledger, string election, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(ledger);
         var entries = (await ledger.ReadLogAsync(election, Log, cancellationToken)).Select(FromJson).OfType<Transition>();
         return [.. entries.GroupBy(e => e.Term).Select(g => g.Last()).OrderBy(e => e.Term)];

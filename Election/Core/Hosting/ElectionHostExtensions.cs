@@ -1,11 +1,8 @@
 using AspireElection.History;
-using AspireElection.Jobs;
-using AspireElection.Testing;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
@@ -45,7 +42,7 @@ public static class ElectionHostExtensions
         services.TryAddKeyedSingleton<SemaphoreSlim>(nameof(TransitionRecorder), new SemaphoreSlim(HistoryAtOnce));
         services.TryAddSingleton(static _ => new Rehearsal(BootClock.Instance, ElectionThreads.OfProcess));
         services.AddSingleton(new ElectionName(election));
-        services.AddKeyedSingleton(election, (provider, _) => NewCandidate(provider, election));
+        services.AddKeyedSingleton(election, (provider, _) => CandidateFactory.Create(provider, election));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ElectionService>());
         return new ElectionBuilder(election, services);
     }
@@ -76,22 +73,5 @@ public static class ElectionHostExtensions
         {
             // The start of the host tells of all that is wrong at once.
         }
-    }
-
-    private static Candidate NewCandidate(IServiceProvider services, string election)
-    {
-        var options = services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election);
-        var logger = services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election")
-            ?? (ILogger)Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
-        var store = services.GetKeyedService<IElectionStore>(election)
-            ?? throw new InvalidOperationException($"Election '{election}' has no store: add one, such as .UseRedis() or .UseFile(folder).");
-        var jobClock = (store as TestElection)?.JobClock ?? BootClock.Instance;
-        if (services.GetKeyedService<StoreWrapper>(election) is { } wrapper)
-            store = wrapper.Around(store);
-        var candidate = new Candidate(election, store, options, logger);
-        LeaderWork.AddTo(
-            candidate, services.GetKeyedServices<ILeaderJob>(election), options, services.GetRequiredKeyedService<SemaphoreSlim>(nameof(TransitionRecorder)), jobClock, logger);
-        services.GetRequiredService<Rehearsal>().For(options);
-        return candidate;
     }
 }

@@ -1,3 +1,4 @@
+using AspireElection.Timing;
 using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Hosting;
@@ -8,20 +9,32 @@ namespace AspireElection.Hosting;
 /// </summary>
 internal sealed class ElectionService(Elections elections, Rehearsal rehearsal) : IHostedLifecycleService
 {
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        foreach (var candidate in elections.Candidates)
+            candidate.Startup?.OnStarting();
+        return Task.CompletedTask;
+    }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
+        if (BuildTool.IsRunning)
+            return Task.CompletedTask;
         foreach (var candidate in elections.Candidates)
+        {
+            candidate.Startup?.OnStarted();
             candidate.StartIfNew();
+        }
+
         rehearsal.Begin();
         return Task.CompletedTask;
     }
 
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         rehearsal.Stop();
         try
         {

@@ -1,67 +1,40 @@
 using AspireElection.History;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Timing;
-using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Hosting;
 
-/// <summary>What a host adds to the terms of a candidate: their history, and the jobs.</summary>
+/// <summary>What a host adds to each term of a candidate: its history, the migrations and the jobs.</summary>
 internal static class LeaderWork
 {
-    /// <param name="candidate">Before its start.</param>
+    /// <param name="candidate">A candidate that has not started.</param>
     /// <param name="jobs">In the order in which they were added.</param>
-    /// <param name="options">Those of the candidate.</param>
-    /// <param name="turns">So many requests of history at once.</param>
-    /// <param name="clock">By which jobs are due.</param>
-    /// <param name="logger">Where to log.</param>
-    /// <exception cref="InvalidOperationException">Jobs have no name that can be, or one that is taken; the message names all of them.</exception>
-    public static void AddTo(Candidate candidate, IEnumerable<ILeaderJob> jobs, ElectionOptions options, SemaphoreSlim turns, TimeProvider clock, ILogger logger)
+    /// <param name="options">The candidate's options.</param>
+    /// <param name="throttle">Limits concurrent bookkeeping requests across the host's elections.</param>
+    /// <param name="clock">The clock by which jobs are due.</param>
+    public static void AddTo(Candidate candidate, IReadOnlyList<ILeaderJob> jobs, ElectionOptions options, SemaphoreSlim throttle, TimeProvider clock)
     {
-        var (store, times) = (candidate.Store, LeadershipTimes.From(options));
-        var added = jobs.ToList();
-        RefuseNames(candidate.Election, added);
-        var runs = added.ConvertAll(job => new JobRun(job, store, candidate.Telemetry, clock, ElectionThreads.OfProcess, logger));
-        var recorder = new TransitionRecorder(store, times, BootClock.Instance, ElectionThreads.OfProcess, turns, logger)
+        var (store, times, logger, migrator) = (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.Migrator);
+        var runs = jobs.Select(job => new JobRun(job, store, candidate.Telemetry, clock, ElectionThreads.OfProcess, logger)).ToList();
+        runs.ForEach(run => run.Settings.LogWarnings(candidate.Election));
+        var recorder = new TransitionRecorder(store, times, BootClock.Instance, ElectionThreads.OfProcess, throttle, logger)
         {
             TellsOfJobs = runs.Count > 0,
             HasWork = options.WhileLeading.Count > 0,
         };
         candidate.AddWork(recorder.BeginAsync);
+        candidate.AddWork(new JobCatalogWriter(migrator is null ? runs : [migrator.Job, .. runs], store, throttle, times.RetryPeriod).BeginAsync);
+        if (migrator is not null)
+            candidate.AddWork(new LeaderMigrations(candidate, migrator).BeginAsync);
         if (runs.Count == 0)
             return;
         var leaderJobs = new LeaderJobs(runs, store, clock, times.RetryPeriod, logger) { Begins = recorder.JobsBegin };
-        candidate.AddWork(leaderJobs.RunAsync);
+        candidate.AddWork(migrator is null ? leaderJobs.RunAsync : async held =>
+        {
+            await migrator.Recorded.WaitAsync(held.Resigning);
+            await leaderJobs.RunAsync(held);
+        });
         candidate.Jobs = leaderJobs;
-    }
-
-    /// <summary>The user's class, also where one of the library's stands around it.</summary>
-    private static string ClassOf(ILeaderJob job) =>
-        job.GetType() is var type && type.IsConstructedGenericType && type.Assembly == typeof(LeaderWork).Assembly ? type.GenericTypeArguments[0].Name : type.Name;
-
-    /// <summary>Asked for at the start: thrown by a leader, it would keep all its other jobs from running.</summary>
-    private static string? WrongSchedule(ILeaderJob job)
-    {
-        try
-        {
-            _ = job.Schedule;
-            return null;
-        }
-        catch (ArgumentException wrong)
-        {
-            return $"{ClassOf(job)}.{nameof(job.Schedule)}: {wrong.Message.ReplaceLineEndings(" ")}";
-        }
-    }
-
-    /// <summary>A state is kept by the name of its job: of two that shared one, the second would be taken for done by the first.</summary>
-    private static void RefuseNames(string election, IReadOnlyList<ILeaderJob> jobs)
-    {
-        var problems = jobs.Where(job => !ElectionOptionsValidator.IsName(job.Name))
-            .Select(job => $"{ClassOf(job)}.{nameof(job.Name)} is '{job.Name}'; allowed: {ElectionOptionsValidator.Names}")
-            .Concat(jobs.GroupBy(job => job.Name, StringComparer.Ordinal).Where(same => same.Count() > 1)
-                .Select(same => $"'{same.Key}' is the name of {string.Join(" and ", same.Select(ClassOf))}; allowed: one job of a name"))
-            .Concat(jobs.Select(WrongSchedule).OfType<string>())
-            .ToList();
-        if (problems.Count > 0)
-            throw new InvalidOperationException($"Jobs of election '{election}': {string.Join("; ", problems)}");
     }
 }

@@ -74,10 +74,10 @@ internal sealed class Rehearsal(TimeProvider clock, ElectionThreads threads) : I
         };
         options.Callbacks.BecameLeader = static _ => { };
         options.Callbacks.LostLeadership = static (_, _) => { };
-        await using var candidate = new Candidate(Name, store, options, Unheard.Instance, clock, threads, new Random(Wanted), isRehearsal: true);
+        await using var candidate = new Candidate(Name, store, options, Unheard.Instance, clock, threads, new Random(Wanted), CandidatePurpose.WarmUp);
         var job = new Job(like.LeaseDuration);
         // Not disposed: last words may still be on their way.
-        LeaderWork.AddTo(candidate, [job], options, new SemaphoreSlim(1), clock, Unheard.Instance);
+        LeaderWork.AddTo(candidate, [job], options, new SemaphoreSlim(1), clock);
         while (Terms < Wanted)
         {
             await candidate.UntilLeadingAsync(stopping).WaitAsync(Limit, clock, stopping);

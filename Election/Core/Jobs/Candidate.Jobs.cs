@@ -1,81 +1,107 @@
+using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
+using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <content>What a user asks of its jobs.</content>
+/// <content>Running and awaiting jobs.</content>
 public sealed partial class Candidate
 {
-    /// <summary>
-    /// Has a job of this election run now, whatever its schedule says; one that runs already is run once more after that. It returns at once.
-    /// </summary>
+    private JobAdmission? _admission;
+
+    internal LeaderJobs? Jobs { get; set; }
+
+    /// <summary>Null if the election has no migrations to run.</summary>
+    internal Migrator? Migrator { get; set; }
+
+    /// <summary>Null if the candidate does not belong to a host.</summary>
+    internal HostStartup? Startup { get; set; }
+
+    /// <summary>Runs a job now, regardless of its schedule. If the job is running, it runs again afterwards. Returns immediately.</summary>
     /// <param name="job">The job's name.</param>
-    /// <returns>False when this node does not lead or is resigning, or has no such job.</returns>
-    public bool TryRunJob(string job) => IsLeader && Jobs?.TryRun(job) == true;
+    /// <returns>False if this node does not lead, is resigning or has no such job.</returns>
+    public bool TryRunJob(string job)
+    {
+        if (Migrator is not { } migrator || job != MigrationJob.JobName)
+            return IsLeader && Jobs?.TryRun(job) == true;
+        if (Leadership is not { ToldToStopBecause: null })
+            return false;
+        migrator.RunAgain();
+        return true;
+    }
 
     /// <summary>
-    /// Waits until a job has succeeded, on whichever node: one that runs once, for the version that this program has; any other, in its
-    /// last run. Starts the candidate where it is not started, so that a host can wait for its migrations before it serves.
+    /// Waits until a job has succeeded on any node: for a job that runs once, the version that this application has; for any other job, its last run.
+    /// Call it before the host starts, so that the application serves only afterwards. The log shows what it is waiting for.
     /// </summary>
     /// <remarks>
-    /// In a rolling update the leader may be of the version before, which does not know what this one waits for. Then this node stands as the
-    /// best candidate until the job has run, and the leader makes way for it.
+    /// <para>For the job <c>migrations</c>, this node migrates under a separate lease, and does not campaign until that has succeeded. The leader is not interrupted.</para>
+    /// <para>Other jobs run on the leader. If the leader's build does not have the job, this node requests a handover, and returns the leadership if the run fails.</para>
+    /// <para>If this call starts the candidate, only the awaited job and the <see cref="JobSchedule.Once"/> jobs before it run until the host has started.</para>
     /// </remarks>
     /// <param name="job">The job's name.</param>
-    /// <param name="cancellationToken">Ends the waiting. A job that fails is tried again, and waited for.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job. A job that fails is retried, and the wait continues.</param>
     /// <exception cref="ArgumentException">This node has no such job.</exception>
-    /// <exception cref="InvalidOperationException">The job was skipped; the message says why.</exception>
-    /// <exception cref="OperationCanceledException">The token was cancelled, or the candidate is stopped.</exception>
+    /// <exception cref="InvalidOperationException">The job was skipped, or the store cannot elect before the host has started.</exception>
+    /// <exception cref="OperationCanceledException">The token was cancelled, or the candidate was stopped.</exception>
     public async Task WaitForJobAsync(string job, CancellationToken cancellationToken = default)
     {
-        var known = Jobs?.RunOf(job)?.Job ?? throw new ArgumentException($"Election '{Election}' has no job '{job}' on this node", nameof(job));
-        StartIfNew();
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _leaving.Token);
-        var given = Priority;
-        try
-        {
-            for (var left = Patience; ; left--)
-            {
-                var (succeeded, isRunning) = await LookAtAsync(known, end.Token);
-                if (succeeded)
-                    return;
-                if (isRunning)
-                    left = Patience;
-                else if (left == 0 && known.Schedule.Version is not null)
-                    Priority = int.MaxValue;
-                await Task.Delay(Times.RetryPeriod < JobPeriod ? Times.RetryPeriod : JobPeriod, Clock, end.Token);
-            }
-        }
-        finally
-        {
-            Priority = given;
-        }
+        using var detached = CallerContext.Leave();
+        if (BuildTool.IsRunning)
+            return;
+        var run = FindJob(job) ?? throw new ArgumentException($"Election '{Election}' has no job '{job}' on this node", nameof(job));
+        await (Startup?.SuperviseAsync(this, token => WaitAsync(run, token), cancellationToken) ?? WaitAsync(run, cancellationToken));
     }
 
-    private static readonly TimeSpan JobPeriod = TimeSpan.FromMilliseconds(250);
+    internal JobRun? FindJob(string job) => job == MigrationJob.JobName && Migrator is { } migrator ? migrator.Job : Jobs?.RunOf(job);
 
-    /// <summary>So many looks at a job that does not run: a leader that knows it would have begun.</summary>
-    private const int Patience = 8;
-
-    private async Task<(bool Succeeded, bool IsRunning)> LookAtAsync(ILeaderJob job, CancellationToken cancellationToken)
+    private async Task WaitAsync(JobRun run, CancellationToken cancellationToken)
     {
-        try
+        // Before the start, so that the candidate never appears as one that could lead.
+        var migrated = Migrator?.WaitAsync(mustCheckDatabase: run == Migrator.Job, cancellationToken) ?? Task.CompletedTask;
+        StartAheadOfHost();
+        await migrated;
+        if (run == Migrator?.Job)
+            return;
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _leaving.Token);
+        await new JobWait(this, _with, Jobs!, run).RunAsync(end.Token);
+    }
+
+    private void StartAheadOfHost()
+    {
+        lock (_leaving)
         {
-            var key = JobState.KeyPrefix + job.Name;
-            var written = await Store.ReadAsync(Election, key, cancellationToken);
-            if (!written.TryGetValue(key, out var text) || JobState.FromJson(text) is not { } state)
-                return (false, false);
-            if (state.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal))
-                throw new InvalidOperationException($"The job '{job.Name}' of election '{Election}' was {state.State}");
-            var runs = PastRun.FromJson(written.GetValueOrDefault(key + PastRun.KeySuffix));
-            var succeeded = job.Schedule.Version is { } version
-                ? state.DoneVersion == version || state.HidesSuccess(version, runs)
-                : runs is [.., { Outcome: JobRun.Done }];
-            return (succeeded, state.State == "running");
-        }
-        catch (StoreUnavailableException)
-        {
-            // The election itself tells that its store is away.
-            return (false, false);
+            if (_isStarted || _stopped is not null)
+                return;
+            _admission = new JobAdmission();
+            Jobs?.Admission = _admission;
+            Start();
         }
     }
+
+    /// <summary>Makes the application's work wait for the migrations and for the host.</summary>
+    private Func<Leadership, Task> WhenAdmitted(Func<Leadership, Task> work) => Migrator is null && _admission is null ? work : async held =>
+    {
+        await Task.WhenAll(Migrator?.Recorded ?? Task.CompletedTask, _admission?.AllAdmitted ?? Task.CompletedTask).WaitAsync(held.Resigning);
+        if (held.IsTrusted)
+            await work(held);
+    };
+
+    /// <summary>Waits for a term in which the application may work.</summary>
+    private async Task<Leadership> UntilLeadingWithMigrationsAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var held = await UntilLeadingAsync(cancellationToken);
+            if (Migrator is not { Recorded.IsCompleted: false } migrator)
+                return held;
+            await Task.WhenAny(migrator.Recorded, held.Told).WaitAsync(cancellationToken);
+        }
+    }
+
+    string INode.DescribeRunningWork() =>
+        Jobs?.All.Where(job => job.IsRunning).Select(job => $"'{job.Name}'").ToList() is { Count: > 0 } running
+            ? string.Join(", ", running)
+            : $"a {nameof(ElectionOptions.WhileLeading)} function, or a {nameof(Leadership)} that was not disposed";
 }

@@ -1,3 +1,5 @@
+using AspireElection.Timing;
+
 namespace AspireElection.Jobs;
 
 /// <summary>What a running job is given.</summary>
@@ -28,5 +30,9 @@ public sealed class JobContext
     public ILedger Ledger { get; }
 
     /// <summary>Says how far the job is, 0 to 1. Shown to people; written at most once a second.</summary>
-    public Task ReportAsync(double progress) => _report(Math.Clamp(progress, 0, 1));
+    public Task ReportAsync(double progress)
+    {
+        using var detached = CallerContext.Leave();
+        return _report(Math.Clamp(progress, 0, 1));
+    }
 }

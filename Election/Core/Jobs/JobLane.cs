@@ -2,15 +2,14 @@ using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Jobs of one term that never run side by side: of those that are due the first goes first.</summary>
-internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, TimeSpan slice)
+/// <summary>Jobs of one term that run one at a time, in order.</summary>
+internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, TimeSpan slice, JobAdmission? admission = null)
 {
     private readonly Wake _wake = new(clock, slice);
 
-    /// <summary>Until the leader is told to stop. That ends it without an exception: those of all jobs would hold up each hand-over.</summary>
+    /// <summary>Runs until the leader stops its work. It then returns without an exception, which would delay every handover.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        using var told = stopping.UnsafeRegister(static wake => ((Wake)wake!).Set(), _wake);
         foreach (var plan in plans)
             await plan.BeginAsync(stopping);
         while (true)
@@ -18,18 +17,30 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
             await CatchUpAsync(stopping);
             if (stopping.IsCancellationRequested)
                 return;
-            await _wake.WaitUntilAsync(plans.Min(p => p.DueAt));
+            await WaitAsync(stopping);
         }
     }
 
-    /// <summary>Runs what is due, until nothing is.</summary>
+    /// <summary>Runs jobs until none is due.</summary>
     public async Task CatchUpAsync(CancellationToken stopping)
     {
-        while (!stopping.IsCancellationRequested && plans.FirstOrDefault(p => p.IsDue()) is { } next)
+        while (!stopping.IsCancellationRequested && Runnable().FirstOrDefault(p => p.IsDue()) is { } next)
             await next.RunAsync(stopping);
     }
 
-    /// <summary>Has a job run now; false when it is not one of these.</summary>
+    /// <summary>Waits until a job may be due, and applies changed schedules.</summary>
+    public async Task WaitAsync(CancellationToken stopping)
+    {
+        using (stopping.UnsafeRegister(static wake => ((Wake)wake!).Set(), _wake))
+            await _wake.WaitUntilAsync(Runnable().Select(p => p.DueAt).Concat(plans.Select(p => p.PollAt)).Append(long.MaxValue).Min());
+        foreach (var plan in plans.TakeWhile(_ => !stopping.IsCancellationRequested))
+            await plan.FollowScheduleAsync(stopping);
+    }
+
+    /// <summary>Ends the current or the next wait.</summary>
+    public void Interrupt() => _wake.Set();
+
+    /// <summary>Requests a run. Returns false if the job is not in this lane.</summary>
     public bool TryRun(string job)
     {
         if (plans.FirstOrDefault(p => p.Name == job) is not { } plan)
@@ -37,5 +48,17 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
         plan.AskFor();
         _wake.Set();
         return true;
+    }
+
+    /// <summary>A job waits for those before it to succeed, unless its run was requested.</summary>
+    private IEnumerable<JobPlan> Runnable()
+    {
+        var isBlocked = false;
+        foreach (var plan in plans)
+        {
+            if ((!isBlocked || plan.IsAskedFor) && admission?.Admits(plan.Name) != false)
+                yield return plan;
+            isBlocked |= plan.BlocksLaterJobs;
+        }
     }
 }

@@ -16,6 +16,8 @@ internal sealed class JobPlan
     private readonly Leadership _held;
     private readonly TimeProvider _clock;
     private readonly List<PastRun> _runs;
+    private IReadOnlyList<string> _versions;
+    private JobSchedule _schedule;
     private JobState _state;
     private DateTimeOffset? _hour;
     private long _regularAt;
@@ -23,46 +25,47 @@ internal sealed class JobPlan
     private int _failures;
     private volatile bool _isAskedFor;
 
-    public JobPlan(JobRun run, JobNotes notes, Leadership held, JobState? written, IReadOnlyList<PastRun> runs, TimeProvider clock)
+    public JobPlan(JobRun run, JobNotes notes, Leadership held, JobRecord record, TimeProvider clock)
     {
-        (_run, _notes, _held, _clock, _runs) = (run, notes, held, clock, [.. runs]);
-        var schedule = Job.Schedule;
-        _state = written ?? new JobState { Job = Job.Name, Schedule = schedule.ToString() };
-        if (schedule.Version is { } wanted && _state.HidesSuccess(wanted, runs))
+        (_run, _notes, _held, _clock, _runs, _versions) = (run, notes, held, clock, [.. record.Runs], record.Versions);
+        _schedule = run.Settings.Schedule;
+        _state = record.State ?? new JobState { Job = Name, Schedule = _schedule.ToString() };
+        if (_schedule.Version is { } wanted && _state.HidesSuccess(wanted, _runs))
             (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { DoneVersion = wanted, LastError = null, Interrupted = 0 }, true);
         else if (_state.HidesCompletion(_runs))
             (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { State = "waiting", Interrupted = 0 }, true);
         else if (_state.State == "running")
             TakeAsInterrupted();
-        if (schedule.Version is { } version && version == _state.DoneVersion)
-        {
-            _state = _state with { State = "done" };
-            (DueAt, _regularAt) = (long.MaxValue, long.MaxValue);
-            return;
-        }
-
-        (_regularAt, _hour) = Regular(schedule);
-        DueAt = _regularAt;
-        if (_state.Interrupted == 0)
-            return;
-        var again = _state.Interrupted < Suspicious ? _clock.GetTimestamp() : Retry(_state.Interrupted - Suspicious + 1);
-        if (again < _regularAt)
-            (DueAt, _hour) = (again, null);
+        PlanFromState();
     }
 
     /// <summary>Called when a run begins; must not block.</summary>
     public Action<Leadership> Begins { get; init; } = static _ => { };
 
     /// <summary>Its name.</summary>
-    public string Name => Job.Name;
+    public string Name => _run.Name;
 
     /// <summary>Whether it has to succeed only once.</summary>
-    public bool RunsOnce => Job.Schedule.Version is not null;
+    public bool RunsOnce => _schedule.Version is not null;
+
+    /// <summary>Whether it runs once and has neither succeeded nor been skipped, so that later jobs of its lane must wait.</summary>
+    public bool BlocksLaterJobs => RunsOnce && !HasSucceeded && !_state.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal);
+
+    /// <summary>Whether a run was requested regardless of the schedule.</summary>
+    public bool IsAskedFor => _isAskedFor;
+
+    /// <summary>When to check the schedule for a change, as a timestamp.</summary>
+    public long PollAt => _run.Settings.PollAt;
 
     /// <summary>When to ask again whether it is due, as a timestamp; <see cref="long.MaxValue"/> when nothing is planned.</summary>
     public long DueAt { get; private set; }
 
-    private ILeaderJob Job => _run.Job;
+    private JobRetry Policy => _run.Settings.Retry;
+
+    private bool HasSucceeded => _schedule.Version is { } version && _versions.Contains(version);
+
+    /// <summary>A job that runs once is due under every new leader, whatever its policy.</summary>
+    private bool RepeatsInterruptedRuns => Policy.MostTimes != 0 || RunsOnce;
 
     /// <summary>Has it run now, whatever its schedule says.</summary>
     public void AskFor() => _isAskedFor = true;
@@ -88,18 +91,34 @@ internal sealed class JobPlan
     {
         if (IsDue() || (!_isAmended && (_hour is null || _state.NextRun == _hour)))
             return;
-        _state = _state with { Schedule = Job.Schedule.ToString(), NextRun = _hour ?? WallOf(DueAt) };
-        await _notes.WriteResultAsync(_state, _runs, DueAt, stopping);
+        _state = _state with { Schedule = _schedule.ToString(), NextRun = _hour ?? WallOf(DueAt) };
+        await _notes.WriteResultAsync(_state, _runs, null, DueAt, stopping);
     }
 
-    public async Task RunAsync(CancellationToken stopping)
+    /// <summary>Plans the job again if its schedule has changed.</summary>
+    public async ValueTask FollowScheduleAsync(CancellationToken stopping)
+    {
+        await _run.Settings.PollAsync(_held.Term.Election);
+        if (_run.Settings.Schedule == _schedule)
+            return;
+        var retryAt = _failures > 0 ? DueAt : long.MaxValue;
+        (_schedule, _isAmended) = (_run.Settings.Schedule, true);
+        PlanFromState();
+        if (retryAt < DueAt && !HasSucceeded)
+            (DueAt, _hour) = (retryAt, null);
+        await BeginAsync(stopping);
+    }
+
+    /// <summary>Runs the job and records the result.</summary>
+    public async Task<JobEnd> RunAsync(CancellationToken stopping)
     {
         Begins(_held);
         var leave = await _run.EnterAsync(stopping);
         try
         {
             _isAskedFor = false;
-            var schedule = Job.Schedule;
+            _run.Settings.Read(_held.Term.Election);
+            var schedule = _schedule = _run.Settings.Schedule;
             var (startedAt, now) = (_clock.GetTimestamp(), _clock.GetUtcNow());
             var next = NextAfter(schedule, startedAt, now);
             var running = _state with
@@ -119,8 +138,12 @@ internal sealed class JobPlan
             _state = After(running, end, schedule);
             if (end.Outcome != JobRun.Skipped)
                 Remember(running, end);
-            await _notes.WriteResultAsync(_state, _runs, DueAt, stopping);
+            if (end.Outcome == JobRun.Done && schedule.Version is { } succeeded)
+                _versions = JobRecord.Recent([.. _versions, succeeded]);
+            // The state itself records a single version.
+            await _notes.WriteResultAsync(_state, _runs, _versions.Count > 1 && RunsOnce ? _versions : null, DueAt, stopping);
             _run.Tell(_state with { LastRuns = [.. _runs] });
+            return end;
         }
         finally
         {
@@ -136,7 +159,7 @@ internal sealed class JobPlan
         {
             JobRun.Skipped => _state with { Schedule = running.Schedule, State = $"skipped: {end.Text}", NextRun = next, Interrupted = 0 },
             JobRun.Stopped when schedule.IsWhileLeading => running.Ended(end.Took) with { State = "waiting", NextRun = null, Interrupted = 0 },
-            JobRun.Stopped => running with { State = "waiting", NextRun = _clock.GetUtcNow(), Interrupted = running.Interrupted + 1 },
+            JobRun.Stopped => running with { State = "waiting", NextRun = Policy.MostTimes == 0 ? next : _clock.GetUtcNow(), Interrupted = running.Interrupted + 1 },
             JobRun.Failed => running.Ended(end.Took) with
             {
                 State = "failed",
@@ -159,10 +182,10 @@ internal sealed class JobPlan
         (DueAt, _hour) = next;
         _regularAt = next.At;
         // A service has nothing to return for while its node leads.
-        if (outcome != JobRun.Failed && !(outcome == JobRun.Done && Job.Schedule.IsWhileLeading))
+        if (outcome != JobRun.Failed && !(outcome == JobRun.Done && _schedule.IsWhileLeading))
             _failures = 0;
         else
-            _failures = took > Job.Retry.LongestPause ? 1 : _failures + 1;
+            _failures = took > Policy.LongestPause ? 1 : _failures + 1;
         if (_failures == 0)
             return;
         if (Retry(_failures) is var again && again < next.At)
@@ -171,7 +194,28 @@ internal sealed class JobPlan
             _failures = 0;
     }
 
-    private long Retry(int failures) => Job.Retry.PauseAfter(failures) is { } pause ? _clock.After(pause) : long.MaxValue;
+    private void PlanFromState()
+    {
+        if (HasSucceeded)
+        {
+            _state = _state with { State = "done" };
+            (DueAt, _regularAt, _hour) = (long.MaxValue, long.MaxValue, null);
+            return;
+        }
+
+        (_regularAt, _hour) = Regular(_schedule);
+        DueAt = _regularAt;
+        if (_state.Interrupted == 0 || !RepeatsInterruptedRuns)
+            return;
+        var again = _state.Interrupted < Suspicious ? _clock.GetTimestamp() : Retry(_state.Interrupted - Suspicious + 1);
+        // A job that runs once has no later occurrence to wait for.
+        if (again == long.MaxValue && RunsOnce)
+            again = _clock.After(Policy.LongestPause);
+        if (again < _regularAt)
+            (DueAt, _hour) = (again, null);
+    }
+
+    private long Retry(int failures) => Policy.PauseAfter(failures) is { } pause ? _clock.After(pause) : long.MaxValue;
 
     /// <summary>By the schedule alone, from what the last leader left.</summary>
     private (long At, DateTimeOffset? Hour) Regular(JobSchedule schedule)
@@ -179,8 +223,9 @@ internal sealed class JobPlan
         var now = _clock.GetUtcNow();
         // Of an interrupted run it is when that was interrupted.
         var planned = _state.Interrupted == 0 && _state.Schedule == schedule.ToString() ? _state.NextRun : null;
+        var after = _state.Interrupted > 0 && !RepeatsInterruptedRuns && _state.Schedule == schedule.ToString() ? _state.LastRun ?? now : now;
         if (schedule.Expression is not null)
-            return (planned ?? schedule.NextAfter(now)) is { } hour ? (AtHour(hour), hour) : (long.MaxValue, null);
+            return (planned ?? schedule.NextAfter(after)) is { } hour ? (AtHour(hour), hour) : (long.MaxValue, null);
         // What was skipped may be possible here.
         if (_state.State is not ("waiting" or "failed"))
             planned = null;
@@ -222,7 +267,7 @@ internal sealed class JobPlan
     /// <summary>Its leader did not live to write how it ended. A service that ran for long was not what ended it.</summary>
     private void TakeAsInterrupted()
     {
-        var ranForLong = Job.Schedule.IsWhileLeading && _clock.GetUtcNow() - _state.LastRun > Job.Retry.LongestPause;
+        var ranForLong = _schedule.IsWhileLeading && _clock.GetUtcNow() - _state.LastRun > Policy.LongestPause;
         _isAmended = true;
         _state = _state with { State = "waiting", Interrupted = ranForLong ? 1 : _state.Interrupted + 1 };
         if (_state is { LastRun: { } started, LastNode: { } node })
@@ -234,8 +279,8 @@ internal sealed class JobPlan
         Started = running.LastRun!.Value,
         Node = running.LastNode!,
         Term = running.LastTerm,
-        Version = Job.Schedule.Version,
-        Outcome = end.Outcome != JobRun.Stopped ? end.Outcome : Job.Schedule.IsWhileLeading ? end.Outcome : "interrupted",
+        Version = _schedule.Version,
+        Outcome = end.Outcome != JobRun.Stopped ? end.Outcome : _schedule.IsWhileLeading ? end.Outcome : "interrupted",
         DurationMs = Math.Round(end.Took.TotalMilliseconds, 3),
         Error = end.Text is { } error ? Cut(error, PastRun.LongestError) : null,
     });

@@ -23,6 +23,12 @@ internal sealed class JobRun(
 
     public ILeaderJob Job => job;
 
+    public string Name { get; } = job.Name;
+
+    public JobSettings Settings { get; } = new(job, clock, logger);
+
+    public bool IsRunning => _one.CurrentCount == 0;
+
     /// <summary>How many runs have begun on this node.</summary>
     public int Begun { get; private set; }
 
@@ -45,10 +51,10 @@ internal sealed class JobRun(
     public async Task<JobEnd> RunAsync(Leadership leadership, Func<double, Task> report, CancellationToken stopping)
     {
         var startedAt = clock.GetTimestamp();
-        telemetry.JobBegins(job.Name);
+        telemetry.JobBegins(Name);
         // All that a service does would belong to one trace, of days.
-        using var span = job.Schedule.IsWhileLeading ? null : telemetry.StartJob(job.Name, leadership.Token);
-        var limit = job.Retry.TimeLimit;
+        using var span = Settings.Schedule.IsWhileLeading ? null : telemetry.StartJob(Name, leadership.Token);
+        var limit = Settings.Retry.TimeLimit;
         using var late = limit is { } longest ? new CancellationTokenSource(longest.ForTimer(), clock) : null;
         using var either = late is null ? null : CancellationTokenSource.CreateLinkedTokenSource(stopping, late.Token);
         var told = either?.Token ?? stopping;
@@ -73,7 +79,7 @@ internal sealed class JobRun(
             var trouble = exception is OperationCanceledException && late?.IsCancellationRequested == true
                 ? new TimeoutException(FormattableString.Invariant($"it did not end within {limit!.Value.TotalSeconds:0.###} s, its time limit"), exception)
                 : exception;
-            ElectionLog.JobFailed(logger, job.Name, leadership.Term.Election, leadership.Token, trouble);
+            ElectionLog.JobFailed(logger, Name, leadership.Term.Election, leadership.Token, trouble);
             ElectionTelemetry.Fail(span, trouble);
             return Ended(Failed, trouble.Message);
         }
@@ -82,11 +88,11 @@ internal sealed class JobRun(
         {
             var took = clock.GetElapsedTime(startedAt);
             span?.SetTag("outcome", outcome);
-            telemetry.JobEnded(job.Name, outcome, took);
-            if (job.Schedule.Version is not null)
-                ElectionLog.JobEnded(logger, job.Name, leadership.Term.Election, leadership.Token, outcome);
+            telemetry.JobEnded(Name, outcome, took);
+            if (Settings.Schedule.Version is not null)
+                ElectionLog.JobEnded(logger, Name, leadership.Term.Election, leadership.Token, outcome);
             else
-                ElectionLog.JobEndedQuietly(logger, job.Name, leadership.Term.Election, leadership.Token, outcome);
+                ElectionLog.JobEndedQuietly(logger, Name, leadership.Term.Election, leadership.Token, outcome);
             return new JobEnd(outcome, took, text);
         }
     }

@@ -2,62 +2,67 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Jobs;
 
-/// <summary>
-/// The jobs of an election on this node: while it leads, first those that run once, one after the other in the order
-/// of their registration, then the others side by side.
-/// </summary>
+/// <summary>Runs an election's jobs while this node leads: first those that run once, in the order of their registration, then the others concurrently.</summary>
 internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
 {
     private volatile IReadOnlyList<JobLane> _lanes = [];
     private volatile Leadership? _held;
 
-    /// <summary>Called when a run begins, or when none is due and all stand ready; must not block.</summary>
+    /// <summary>Called when a run begins, or when none is due and all are planned. Must not block.</summary>
     public Action<Leadership> Begins { get; init; } = static _ => { };
 
-    /// <summary>
-    /// Has a job run now, also if it runs already: then once more after that. False when this node does not lead or is about to end that, or has
-    /// no such job.
-    /// </summary>
+    /// <summary>Restricts the jobs until the host has started. Null admits all.</summary>
+    public JobAdmission? Admission { get; set; }
+
+    /// <summary>In the order of their registration.</summary>
+    public IReadOnlyList<JobRun> All => jobs;
+
+    /// <summary>The clock by which jobs are due.</summary>
+    public TimeProvider Clock => clock;
+
+    /// <summary>Requests a run, which follows the current one if the job is running. Returns false if this node does not lead, is resigning or has no such job.</summary>
     public bool TryRun(string job) => _held is { ToldToStopBecause: null } && _lanes.Any(lane => lane.TryRun(job));
 
-    /// <summary>Null where there is none of that name.</summary>
-    public JobRun? RunOf(string job) => jobs.FirstOrDefault(j => j.Job.Name == job);
+    /// <summary>Null if no job has that name.</summary>
+    public JobRun? RunOf(string job) => jobs.FirstOrDefault(j => j.Name == job);
 
     public async Task RunAsync(Leadership leadership)
     {
         _lanes = [];
         _held = leadership;
         var stopping = leadership.Resigning;
-        var written = await ReadAsync(leadership.Term.Election, stopping);
-        var plans = jobs.Select(job => PlanOf(job, leadership, written)).ToList();
-        var once = plans.Where(p => p.RunsOnce).ToList();
-        var first = new JobLane(once, clock, retryPeriod);
-        List<JobLane> lanes = [.. plans.Except(once).Select(p => new JobLane([p], clock, retryPeriod))];
-        if (once.Count > 0)
-            lanes.Add(first);
-        _lanes = lanes;
-        await first.CatchUpAsync(stopping);
-        if (plans.TrueForAll(p => !p.IsDue()))
-            Begins(leadership);
-        await Task.WhenAll(lanes.Select(lane => lane.RunAsync(stopping)));
-    }
+        var entries = await ReadAsync(leadership.Term.Election, stopping);
+        foreach (var job in jobs)
+            await job.Settings.PollAsync(leadership.Term.Election);
+        var plans = jobs.Select(job => PlanOf(job, leadership, entries)).ToList();
+        var once = new JobLane([.. plans.Where(p => p.RunsOnce)], clock, retryPeriod, Admission);
+        var waiting = plans.Where(p => !p.RunsOnce).Select(p => (p.Name, Lane: new JobLane([p], clock, retryPeriod))).ToList();
+        _lanes = [.. waiting.Select(w => w.Lane), once];
 
-    private JobPlan PlanOf(JobRun job, Leadership leadership, IReadOnlyDictionary<string, string> written)
-    {
-        var key = JobState.KeyPrefix + job.Job.Name;
-        return new JobPlan(
-            job,
-            new JobNotes(job.Job.Name, leadership, ledger, clock, retryPeriod, logger),
-            leadership,
-            written.TryGetValue(key, out var state) ? JobState.FromJson(state) : null,
-            PastRun.FromJson(written.GetValueOrDefault(key + PastRun.KeySuffix)),
-            clock)
+        List<Task> running = [];
+        using var subscription = Admission?.OnChange(once.Interrupt);
+        while (true)
         {
-            Begins = Begins,
-        };
+            // Read before the jobs that run once catch up, so that none of them is overtaken.
+            var admitsAll = Admission?.AdmitsAll != false;
+            var admitted = waiting.FindAll(w => Admission?.Admits(w.Name) != false);
+            await once.CatchUpAsync(stopping);
+            if (plans.TrueForAll(p => !p.IsDue()))
+                Begins(leadership);
+            running.AddRange(admitted.Select(w => w.Lane.RunAsync(stopping)));
+            waiting.RemoveAll(admitted.Contains);
+            if (admitsAll || stopping.IsCancellationRequested)
+                break;
+            await once.WaitAsync(stopping);
+        }
+
+        await Task.WhenAll([.. running, once.RunAsync(stopping)]);
     }
 
-    /// <summary>Without the states a run-once job would be repeated: waits for the store as long as the term lasts.</summary>
+    private JobPlan PlanOf(JobRun job, Leadership leadership, IReadOnlyDictionary<string, string> entries) =>
+        new(job, new JobNotes(job.Name, leadership, ledger, clock, retryPeriod, logger), leadership, JobRecord.From(entries, job.Name), clock) { Begins = Begins };
+
+    /// <summary>Without the records a job that runs once would be repeated, so this waits for the store as long as the term lasts.</summary>
     private async Task<IReadOnlyDictionary<string, string>> ReadAsync(string election, CancellationToken stopping)
     {
         while (true)
@@ -68,7 +73,7 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
             }
             catch (Exception) when (!stopping.IsCancellationRequested)
             {
-                // The election itself reports that the store is away; the term ends if it stays so.
+                // The candidate logs the outage, and the term ends if it lasts.
                 await Task.Delay(retryPeriod, clock, stopping);
             }
         }

@@ -11,6 +11,7 @@ internal sealed class Campaign
     private readonly RetryPause _pause;
     private Candidacy? _candidacy;
     private CancellationTokenSource? _standing;
+    private int _suspensions;
 
     public Campaign(ElectionContext with, SeatObserver observer)
     {
@@ -32,6 +33,8 @@ internal sealed class Campaign
             // After it can be found by who stops the node.
             if (Stops)
                 return null;
+            if (IsSuspended)
+                await Task.Delay(Timeout.InfiniteTimeSpan, _with.Clock, standing.Token);
             // After it can be told of a new priority, so that one of both is the newest.
             var candidacy = Present();
             var grant = await _with.Store.AcquireAsync(candidacy, standing.Token);
@@ -66,6 +69,16 @@ internal sealed class Campaign
     {
         if (Volatile.Read(ref _standing) is { } standing)
             _with.Threads.Cancel(standing);
+    }
+
+    /// <summary>Whether the node refrains from acquiring the lease.</summary>
+    public bool IsSuspended => Volatile.Read(ref _suspensions) > 0;
+
+    /// <summary>Adds or removes a reason not to campaign.</summary>
+    public void ChangeSuspensions(int change)
+    {
+        Interlocked.Add(ref _suspensions, change);
+        StandAnew();
     }
 
     /// <summary>What was seen of the seat while the node stands.</summary>

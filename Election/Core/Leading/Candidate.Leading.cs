@@ -102,6 +102,7 @@ public sealed partial class Candidate
 
     private static async Task<bool> ResignAsync(LeaderLoop? leaderLoop, LossReason reason)
     {
+        using var detached = CallerContext.Leave();
         if (leaderLoop is null)
             return false;
         leaderLoop.Resign(reason);

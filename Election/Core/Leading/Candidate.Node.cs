@@ -56,14 +56,19 @@ public sealed partial class Candidate
 
     void INode.MembersHeard()
     {
-        if (Volatile.Read(ref _leaderLoop) is { } leaderLoop && MakingWay.BetterStands(leaderLoop, Priority))
+        if (Volatile.Read(ref _leaderLoop) is { } leaderLoop && MakingWay.BetterStands(leaderLoop, AdvertisedPriority))
             leaderLoop.Resign(LossReason.Preempted);
     }
 
     Candidacy INode.Stand()
     {
         _doubted = false;
-        return new Candidacy(Election, Id, Times.Lease, Priority, _address(), this) { RetryPeriod = Times.RetryPeriod, ReplacesDisconnected = _replacesDisconnected };
+        return new Candidacy(Election, Id, Times.Lease, AdvertisedPriority, _address(), this)
+        {
+            RetryPeriod = Times.RetryPeriod,
+            ReplacesDisconnected = _replacesDisconnected,
+            IsForMigrations = IsForMigrations,
+        };
     }
 
     void INode.Doubt()
@@ -76,7 +81,7 @@ public sealed partial class Candidate
     private Member SelfUnlisted() => new(Election, Id, Role, Priority, null, _observer.HighestTerm);
 
     Member INode.Self() => new(
-        Election, Id, Role, Priority, _address(), _observer.HighestTerm);
+        Election, Id, Role, AdvertisedPriority, _address(), _observer.HighestTerm);
 
     private Leader OwnAsLeader(Leadership own) => new(Id.NodeId, Id.Incarnation, AddressIfAny(), own.Token, own.Since);
 

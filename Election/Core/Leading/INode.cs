@@ -39,6 +39,9 @@ internal interface INode
     /// <summary>The seat was given back; must not block.</summary>
     void GaveBack();
 
+    /// <summary>Names the work that has not ended, for a log message.</summary>
+    string DescribeRunningWork();
+
     /// <summary>The holder of a leadership gives it up.</summary>
     Task ResignAsync(Leadership leadership);
 }

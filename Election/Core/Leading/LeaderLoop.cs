@@ -23,6 +23,8 @@ internal sealed class LeaderLoop : IClockWatcher
     private long _partedTicks;
     private long _renewAt;
     private long _turnedAt;
+    private long? _drainEndsAt;
+    private bool _reportedOverrun;
 
     public LeaderLoop(ElectionContext with, Leadership leadership, Grant grant)
     {
@@ -136,7 +138,7 @@ internal sealed class LeaderLoop : IClockWatcher
         {
             Leadership.TellToStop(reason);
             WakeAfterWork();
-            var limit = Clock.After(Times.DrainLimit);
+            var limit = _drainEndsAt ??= Clock.After(Times.DrainLimit);
             while (!HasEnded && Leadership.IsTrusted && Clock.GetTimestamp() < limit)
             {
                 await _wake.WaitUntilAsync(Math.Min(_renewAt, limit));
@@ -144,6 +146,7 @@ internal sealed class LeaderLoop : IClockWatcher
             }
         }
 
+        ReportOverrun();
         if (!Leadership.IsTrusted)
             reason = LossReason.Expired;
         _givesBack = reason != LossReason.Expired;
@@ -284,19 +287,23 @@ internal sealed class LeaderLoop : IClockWatcher
         if (_work.IsCompleted)
             return;
         WakeAfterWork();
+        var drainEndsAt = _drainEndsAt ??= Clock.After(Times.DrainLimit);
         var limit = Clock.After(Times.DrainLimit + Times.Lease);
         while (!_work.IsCompleted && Clock.GetTimestamp() < limit)
         {
             // Whoever asks whether the loop stands still must not mistake patience for it.
             Volatile.Write(ref _turnedAt, Clock.GetTimestamp());
-            await _wake.WaitUntilAsync(Math.Min(limit, Clock.After(Times.Lease)));
+            await _wake.WaitUntilAsync(Math.Min(_reportedOverrun ? limit : drainEndsAt, Clock.After(Times.Lease)));
+            ReportOverrun();
         }
+    }
 
-        if (!_work.IsCompleted)
-        {
-            ElectionLog.WorkOutlivesTerm(
-                Logger, Leadership.Term.Election, Leadership.Token, (Times.DrainLimit + Times.Lease).TotalSeconds);
-        }
+    private void ReportOverrun()
+    {
+        if (_reportedOverrun || HasEnded || Clock.GetTimestamp() < _drainEndsAt)
+            return;
+        _reportedOverrun = true;
+        ElectionLog.WorkOutlivesTerm(Logger, Leadership.Term.Election, Leadership.Token, Times.DrainLimit.TotalSeconds, _with.Node.DescribeRunningWork());
     }
 
     private void WakeAfterWork() => _ = _work.ContinueWith(

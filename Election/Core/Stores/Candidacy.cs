@@ -61,6 +61,9 @@ public sealed class Candidacy
     /// <summary>See <see cref="ElectionOptions.ReplacesDisconnectedAtOnce"/>.</summary>
     internal bool ReplacesDisconnected { get; init; }
 
+    /// <summary>Whether this is a request for the migration lease of another election.</summary>
+    internal bool IsForMigrations { get; init; }
+
     /// <summary>The highest token that this candidate has seen of any term, 0 before the first.</summary>
     public long HighestToken => Interlocked.Read(ref _highestToken);
 

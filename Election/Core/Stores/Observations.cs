@@ -1,4 +1,5 @@
 using AspireElection.Telemetry;
+using AspireElection.Timing;
 
 namespace AspireElection;
 
@@ -33,7 +34,7 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
     }
 
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
-        new Observation(this, election, cancellationToken);
+        CallerContext.Leave(new Observation(this, election, cancellationToken));
 
     /// <summary>The store is closed: every watch ends, and its observers are told why.</summary>
     public void Close(Exception reason)

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
@@ -21,56 +22,92 @@ public abstract class StoreBehind(string kind) : IElectionStore
     protected abstract Task<IElectionStore> OpenAsync(CancellationToken cancellationToken);
 
     /// <inheritdoc/>
-    public virtual async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
-        await (await OpenAsync(cancellationToken)).AcquireAsync(candidacy, cancellationToken);
+    public virtual async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return await (await OpenAsync(cancellationToken)).AcquireAsync(candidacy, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public virtual async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
-        await (await OpenAsync(cancellationToken)).RenewAsync(term, leaseDuration, cancellationToken);
+    public virtual async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return await (await OpenAsync(cancellationToken)).RenewAsync(term, leaseDuration, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) =>
+    public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
         await (await OpenAsync(cancellationToken)).ReleaseAsync(term, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public virtual async IAsyncEnumerable<Sighting> ObserveAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public virtual IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
+        CallerContext.Leave(ObserveOpenedAsync(election, cancellationToken));
+
+    private async IAsyncEnumerable<Sighting> ObserveOpenedAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var sighting in (await OpenAsync(cancellationToken)).ObserveAsync(election, cancellationToken))
             yield return sighting;
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
-        await (await OpenAsync(cancellationToken)).HeartbeatAsync(self, cancellationToken);
+    public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return await (await OpenAsync(cancellationToken)).HeartbeatAsync(self, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
-        await (await OpenAsync(cancellationToken)).ListAsync(election, cancellationToken);
+    public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return await (await OpenAsync(cancellationToken)).ListAsync(election, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
+    public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
         await (await OpenAsync(cancellationToken)).LeaveAsync(election, id, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
-        await (await OpenAsync(cancellationToken)).RemoveStaleAsync(election, nodeTimeout, cancellationToken);
+    public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return await (await OpenAsync(cancellationToken)).RemoveStaleAsync(election, nodeTimeout, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
-        string election, string prefix, CancellationToken cancellationToken) =>
-        await (await OpenAsync(cancellationToken)).ReadAsync(election, prefix, cancellationToken);
+        string election, string prefix, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return await (await OpenAsync(cancellationToken)).ReadAsync(election, prefix, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
+    public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
         await (await OpenAsync(cancellationToken)).WriteAsync(term, key, value, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
+    public async ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
         await (await OpenAsync(cancellationToken)).AppendAsync(term, log, entry, keep, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        await (await OpenAsync(cancellationToken)).ReadLogAsync(election, log, cancellationToken);
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return await (await OpenAsync(cancellationToken)).ReadLogAsync(election, log, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public abstract ValueTask DisposeAsync();

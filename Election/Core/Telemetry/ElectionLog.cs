@@ -29,8 +29,10 @@ internal static partial class ElectionLog
     [LoggerMessage(8, LogLevel.Information, "The store {Store} of election '{Election}' answers again after {Seconds:0.0} s")]
     public static partial void StoreIsBack(ILogger logger, string store, string election, double seconds);
 
-    [LoggerMessage(9, LogLevel.Warning, "Work of term {Term} of election '{Election}' has not ended {Seconds:0.0} s after it was told; it is fenced off")]
-    public static partial void WorkOutlivesTerm(ILogger logger, string election, long term, double seconds);
+    [LoggerMessage(9, LogLevel.Warning,
+        "Election '{Election}': work of term {Term} is still running after the drain limit of {Seconds:0.0} s: {Work}. "
+        + "It may overlap with the next leader, and only writes that carry the fencing token are refused. Observe the cancellation token, or raise DrainLimit")]
+    public static partial void WorkOutlivesTerm(ILogger logger, string election, long term, double seconds, string work);
 
     [LoggerMessage(10, LogLevel.Error, "Work of term {Term} of election '{Election}' failed")]
     public static partial void WorkFailed(ILogger logger, string election, long term, Exception exception);

@@ -53,7 +53,7 @@ public sealed class ElectionTelemetry
     private readonly Candidate _candidate;
     private readonly string _store;
     private readonly bool _tellsElections;
-    private readonly bool _isRehearsal;
+    private readonly bool _isMuted;
     private readonly Lock _gate = new();
     private long _termBefore;
     private TimeSpan _led;
@@ -71,17 +71,17 @@ public sealed class ElectionTelemetry
         Meter.CreateObservableGauge("election.members", () => Observe(t => (long)t.Seen.Members.Count, members => members.Sum()), "{member}", "Members of the election");
     }
 
-    internal ElectionTelemetry(Candidate candidate, string store, bool tellsElections, bool isRehearsal)
+    internal ElectionTelemetry(Candidate candidate, string store, bool tellsElections, bool isMuted)
     {
         _candidate = candidate;
         _store = store;
         _tellsElections = tellsElections;
-        _isRehearsal = isRehearsal;
+        _isMuted = isMuted;
     }
 
     internal void Register()
     {
-        if (_isRehearsal)
+        if (_isMuted)
             return;
         lock (Live)
             Live.Add(this);
@@ -100,7 +100,7 @@ public sealed class ElectionTelemetry
     internal Activity? Wait()
     {
         Activity.Current = null;
-        return _isRehearsal || !Source.HasListeners() ? null : new Activity("wait").SetIdFormat(ActivityIdFormat.W3C).Start();
+        return _isMuted || !Source.HasListeners() ? null : new Activity("wait").SetIdFormat(ActivityIdFormat.W3C).Start();
     }
 
     internal Activity? StartRenewal(long term) => Start("renew", term);
@@ -266,7 +266,7 @@ public sealed class ElectionTelemetry
         // spans of others, where nobody listens to its own.
         if (Activity.Current is not null)
             Activity.Current = null;
-        if (_isRehearsal || !Source.HasListeners())
+        if (_isMuted || !Source.HasListeners())
             return null;
         var activity = Source.StartActivity(name, ActivityKind.Internal, trace, Tags(true), null, since);
         return term is null ? activity : activity?.SetTag("election.term", term);
@@ -274,19 +274,19 @@ public sealed class ElectionTelemetry
 
     private void CountRunning(string job, int more)
     {
-        if (!_isRehearsal)
+        if (!_isMuted)
             JobsRunning.Add(more, With("election.job", job));
     }
 
     private void Count(Counter<long> counter, in TagList tags)
     {
-        if (!_isRehearsal)
+        if (!_isMuted)
             counter.Add(1, tags);
     }
 
     private void Record(Histogram<double> histogram, TimeSpan duration, in TagList tags)
     {
-        if (!_isRehearsal)
+        if (!_isMuted)
             histogram.Record(duration.TotalSeconds, tags);
     }
 

@@ -8,6 +8,7 @@ namespace AspireElection.Testing;
 /// <summary>
 /// An election in memory, for tests of what runs on a leader: nobody leads until the test says who. It takes the place of the store:
 /// <c>builder.AddElection("shop").UseStore(test)</c>, or later in a host <c>services.AddKeyedSingleton&lt;IElectionStore&gt;("shop", test)</c>.
+/// It grants the migration lease by itself, so an application that waits for its migrations starts.
 /// </summary>
 /// <param name="clock">By which jobs are due, such as a <c>FakeTimeProvider</c> that the test sets; default: real time. Leases always go by real time.</param>
 public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memory")
@@ -28,6 +29,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// <param name="cancellationToken">Ends the waiting.</param>
     public async Task LeadAsync(Candidate node, CancellationToken cancellationToken = default)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
         if (Volatile.Read(ref _leader) is { } before && before != node)
             await LoseAsync(before, cancellationToken);
@@ -46,6 +48,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// <returns>When the node knows it, and <see cref="Leadership.Lost"/> has fired.</returns>
     public async Task LoseAsync(Candidate node, CancellationToken cancellationToken = default)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
         lock (_gate)
             _leader = _leader == node ? null : _leader;
@@ -68,8 +71,9 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// <exception cref="InvalidOperationException">The node does not lead, or has no such job.</exception>
     public async Task<JobState> RunJobAsync(Candidate node, string job, CancellationToken cancellationToken = default)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
-        if (node.Jobs?.RunOf(job) is not { } run)
+        if (node.FindJob(job) is not { } run)
             throw new InvalidOperationException($"Node {node.Id.NodeId} has no job '{job}'.");
         var ended = new TaskCompletionSource<JobState>(TaskCreationOptions.RunContinuationsAsynchronously);
         // One that is under way by its schedule is not the one that is asked for.
@@ -102,13 +106,14 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// <inheritdoc/>
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         while (true)
         {
             Task named;
             lock (_gate)
             {
-                if (_leader?.Id == candidacy.Id)
+                if (candidacy.IsForMigrations || _leader?.Id == candidacy.Id)
                     break;
                 named = _named.Task;
             }

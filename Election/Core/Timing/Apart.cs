@@ -17,6 +17,7 @@ internal static class Apart
         try
         {
             using var alone = ExecutionContext.IsFlowSuppressed() ? default : ExecutionContext.SuppressFlow();
+            using var detached = CallerContext.Leave();
             return loop();
         }
         finally

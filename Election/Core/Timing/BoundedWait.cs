@@ -23,6 +23,21 @@ internal static class BoundedWait
         return task.WaitAsync(bound, clock, cancellationToken);
     }
 
+    /// <summary>Waits for the duration or for cancellation, without throwing.</summary>
+    public static Task PauseAsync(this TimeProvider clock, TimeSpan duration, CancellationToken cancellationToken) =>
+        Task.WhenAny(Task.Delay(duration, clock, cancellationToken));
+
+    /// <summary>Waits until the task completes, the limit passes or the token is cancelled, without throwing. Returns whether the task has completed.</summary>
+    public static async Task<bool> CompletesWithinAsync(this Task task, TimeSpan limit, TimeProvider clock, CancellationToken cancellationToken = default)
+    {
+        if (task.IsCompleted)
+            return true;
+        using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await Task.WhenAny(task, Task.Delay(limit, clock, timer.Token));
+        timer.Cancel();
+        return task.IsCompleted;
+    }
+
     private static void Look(Task task)
     {
         if (!task.IsCompleted)

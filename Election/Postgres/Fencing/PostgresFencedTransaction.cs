@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using AspireElection.Stores.Postgres;
 using AspireElection.Telemetry;
+using AspireElection.Timing;
 using Npgsql;
 
 namespace AspireElection.Fencing;
@@ -73,6 +74,7 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
     public static async Task<PostgresFencedTransaction> BeginAsync(
         NpgsqlDataSource dataSource, Term term, TimeSpan leaseDuration, CancellationToken cancellationToken = default)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(dataSource);
         ArgumentNullException.ThrowIfNull(term);
         var connection = await dataSource.OpenConnectionAsync(cancellationToken);
@@ -116,11 +118,16 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
     }
 
     /// <summary>Commits. Until then nothing of the transaction is seen by others.</summary>
-    public Task CommitAsync(CancellationToken cancellationToken = default) => _transaction.CommitAsync(cancellationToken);
+    public Task CommitAsync(CancellationToken cancellationToken = default)
+    {
+        using var detached = CallerContext.Leave();
+        return _transaction.CommitAsync(cancellationToken);
+    }
 
     /// <summary>Rolls back what was not committed, and gives the connection back.</summary>
     public async ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         await _transaction.DisposeAsync();
         await Connection.DisposeAsync();
     }

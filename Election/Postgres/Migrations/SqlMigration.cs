@@ -1,53 +1,84 @@
 using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace AspireElection.Jobs;
 
-/// <summary>One step of a database's schema.</summary>
-/// <param name="File">Such as <c>0001_products.sql</c>; steps are applied in the order of their names.</param>
-/// <param name="Sql">What it does; it runs inside a transaction.</param>
-public sealed record SqlMigration(string File, string Sql)
+/// <summary>A SQL file that changes a database.</summary>
+/// <param name="File">The name under which it is recorded, such as <c>0001_products.sql</c>.</param>
+/// <param name="Sql">Its text, which runs in one transaction.</param>
+public sealed partial record SqlMigration(string File, string Sql)
 {
-    /// <summary>Tells a file that was changed after it had been applied from one that was not.</summary>
-    internal string Checksum => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Sql.ReplaceLineEndings("\n"))));
+    private const string Extension = ".sql";
+    private const int NumberWidth = 40;
 
-    /// <summary>The files <c>*.sql</c> of a folder.</summary>
-    /// <param name="folder">Relative to the program's own folder, or absolute.</param>
-    /// <exception cref="DirectoryNotFoundException">There is no such folder.</exception>
-    public static IReadOnlyList<SqlMigration> InFolder(string folder) =>
-    [
-        .. Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, folder), "*.sql")
-            .Select(file => new SqlMigration(Path.GetFileName(file), System.IO.File.ReadAllText(file)))
-            .OrderBy(m => m.File, StringComparer.Ordinal),
-    ];
+    /// <summary>Detects a change after the file was applied. The marker line does not count, so that it can be added to a file that some databases already have.</summary>
+    internal string Checksum =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Sql.ReplaceLineEndings("\n").Replace(SqlScript.Marker + "\n", "", StringComparison.Ordinal))));
 
-    /// <summary>The embedded resources of an assembly whose names begin so and end with <c>.sql</c>.</summary>
-    /// <param name="assembly">Where they are.</param>
-    /// <param name="prefix">What comes before the name of the file, such as <c>Shop.Migrations.</c></param>
+    /// <summary>Whether bytes were replaced in decoding. Such a file is refused only if it is pending, because an earlier release may have applied it.</summary>
+    internal bool HasInvalidBytes { get; private init; }
+
+    /// <summary>Reads the <c>.sql</c> files of a folder, ordered by name with numbers compared by value. Subfolders and names that begin with a dot are ignored.</summary>
+    /// <param name="folder">An absolute path, or one relative to the application's folder.</param>
+    /// <exception cref="DirectoryNotFoundException">The folder does not exist.</exception>
+    /// <exception cref="InvalidOperationException">The folder has SQL files only in subfolders.</exception>
+    public static IReadOnlyList<SqlMigration> InFolder(string folder)
+    {
+        var path = Path.Combine(AppContext.BaseDirectory, folder);
+        if (!Directory.Exists(path))
+            throw new DirectoryNotFoundException($"The migrations folder {path} does not exist. Copy the .sql files to the build output (CopyToOutputDirectory), or pass another folder.");
+        var files = Find(SearchOption.TopDirectoryOnly).ToList();
+        if (files.Count == 0 && Find(SearchOption.AllDirectories).Order(StringComparer.Ordinal).FirstOrDefault() is { } nested)
+            throw new InvalidOperationException($"The migrations folder {path} has SQL files only in subfolders, such as {nested}. Move them into the folder, or pass the subfolder.");
+        return InOrder(files.Select(file => Decode(file, System.IO.File.ReadAllBytes(Path.Combine(path, file)))));
+
+        // Editors, macOS archives and Kubernetes volumes leave copies under names that begin with a dot.
+        IEnumerable<string> Find(SearchOption option) => Directory.EnumerateFiles(path, "*", option)
+            .Select(file => Path.GetRelativePath(path, file))
+            .Where(file => IsSql(file) && !file.Split(Path.DirectorySeparatorChar).Any(part => part.StartsWith('.')));
+    }
+
+    /// <summary>Reads the embedded <c>.sql</c> resources of an assembly, ordered by name with numbers compared by value.</summary>
+    /// <param name="assembly">The assembly that embeds them.</param>
+    /// <param name="prefix">The part of each resource name before the file name, such as <c>Shop.Migrations.</c></param>
     public static IReadOnlyList<SqlMigration> InAssembly(Assembly assembly, string prefix)
     {
         ArgumentNullException.ThrowIfNull(assembly);
         ArgumentNullException.ThrowIfNull(prefix);
-        return
-        [
-            .. assembly.GetManifestResourceNames()
-                .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && name.EndsWith(".sql", StringComparison.OrdinalIgnoreCase))
-                .Order(StringComparer.Ordinal)
-                .Select(name => new SqlMigration(name[prefix.Length..], Read(assembly, name))),
-        ];
+        return InOrder(assembly.GetManifestResourceNames().Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && IsSql(name)).Select(name =>
+        {
+            using var resource = assembly.GetManifestResourceStream(name)!;
+            var bytes = new byte[resource.Length];
+            resource.ReadExactly(bytes);
+            return Decode(name[prefix.Length..], bytes);
+        }));
     }
 
-    /// <summary>The newest file and the content of all: what has to be done once.</summary>
+    /// <summary>The last file's name and a hash of all files.</summary>
     internal static string VersionOf(IReadOnlyList<SqlMigration> migrations)
     {
         var content = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', migrations.Select(m => m.File + m.Checksum))));
         return $"{(migrations.Count == 0 ? "none" : migrations[^1].File)}-{Convert.ToHexStringLower(content)[..12]}";
     }
 
-    private static string Read(Assembly assembly, string name)
+    private static bool IsSql(string name) => name.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
+
+    private static SqlMigration Decode(string file, byte[] bytes)
     {
-        using var reader = new StreamReader(assembly.GetManifestResourceStream(name)!);
-        return reader.ReadToEnd();
+        using var reader = new StreamReader(new MemoryStream(bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        var text = reader.ReadToEnd();
+        return new SqlMigration(file, text) { HasInvalidBytes = reader.CurrentEncoding is UTF8Encoding && !System.Text.Unicode.Utf8.IsValid(bytes) };
     }
+
+    /// <summary>Flyway's separator <c>__</c> sorts first, so that <c>V1__a</c> precedes <c>V1.1__b</c>.</summary>
+    private static List<SqlMigration> InOrder(IEnumerable<SqlMigration> files) =>
+    [
+        .. files.OrderBy(m => Number().Replace(m.File, n => n.Value.PadLeft(NumberWidth, '0')).Replace("__", "\0", StringComparison.Ordinal), StringComparer.Ordinal)
+            .ThenBy(m => m.File, StringComparer.Ordinal),
+    ];
+
+    [GeneratedRegex("[0-9]+")]
+    private static partial Regex Number();
 }

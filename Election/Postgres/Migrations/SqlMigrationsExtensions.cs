@@ -1,35 +1,41 @@
 using AspireElection.Jobs;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 using Npgsql;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Lets the leader bring a PostgreSQL database up to date.</summary>
+/// <summary>Adds SQL files to an election's migrations.</summary>
 public static class SqlMigrationsExtensions
 {
     /// <summary>
-    /// Applies the files <c>*.sql</c> of a folder to the host's <c>NpgsqlDataSource</c>, else to the database of <c>UsePostgres(name)</c>, in the order of their names and each once: as the job
-    /// <c>migrations</c>, on the leader only. Others wait for it by <see cref="Candidate.WaitForJobAsync"/>.
+    /// Adds a step to the job <c>migrations</c> that applies the <c>.sql</c> files of a folder to the host's <see cref="NpgsqlDataSource"/>, or else to the database of
+    /// <c>UsePostgres(name)</c>. Each file is applied once, in the order of the names, with numbers compared by value. A missing database is created.
     /// </summary>
     /// <remarks>
-    /// Each file is one fenced transaction. What was applied stands in the table <c>applied_migrations</c>. A file that was changed after
-    /// that fails the job, with a message that names it.
+    /// Each file is one fenced transaction, unless its first line is <c>-- aspire-election:no-transaction</c>. The table <c>applied_migrations</c> records what was applied.
+    /// A file that was changed afterwards, or that cannot be applied as it is written, fails the job before any file is applied.
     /// </remarks>
-    /// <param name="election">The election, in whichever store it lives.</param>
-    /// <param name="folder">Relative to the program's own folder, or absolute; the files have to be copied there by the build.</param>
+    /// <param name="election">The election, which may use any store.</param>
+    /// <param name="folder">An absolute path, or one relative to the application's folder, to which the build must copy the files. Default <c>Migrations</c>.</param>
     public static ElectionBuilder AddSqlMigrations(this ElectionBuilder election, string folder = "Migrations") =>
         election.AddSqlMigrations(_ => SqlMigration.InFolder(folder));
 
-    /// <summary>The same with files from elsewhere, such as <see cref="SqlMigration.InAssembly"/>.</summary>
+    /// <summary>Adds a step to the job <c>migrations</c> that applies SQL from any source, such as <see cref="SqlMigration.InAssembly"/>, once and in the given order.</summary>
+    /// <param name="election">The election, which may use any store.</param>
+    /// <param name="files">Called once, when the election is created.</param>
+    /// <exception cref="ArgumentNullException">An argument is null.</exception>
     public static ElectionBuilder AddSqlMigrations(this ElectionBuilder election, Func<IServiceProvider, IReadOnlyList<SqlMigration>> files)
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentNullException.ThrowIfNull(files);
-        election.Services.AddKeyedSingleton<ILeaderJob>(election.Election, (services, _) => new SqlMigrations(
-            () => services.GetService<NpgsqlDataSource>() ?? services.GetKeyedService<ElectionDatabase>(election.Election)?.Find(services),
-            files(services),
-            services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election.Election).LeaseDuration));
-        return election;
+        var name = election.Election;
+        return election.AddMigrationStep(services => new SqlMigrationStep(
+            name, FindDatabase(services, name), files(services), CandidateFactory.OptionsOf(services, name).LeaseDuration, CandidateFactory.LoggerOf(services)));
     }
+
+    /// <summary>The data source is resolved only for a run, so that an invalid connection string fails the job and not the host.</summary>
+    private static Func<NpgsqlDataSource>? FindDatabase(IServiceProvider services, string election) =>
+        services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource)) ? services.GetRequiredService<NpgsqlDataSource>
+        : services.GetKeyedService<ElectionDatabase>(election) is { } database ? () => database.Find(services)
+        : null;
 }

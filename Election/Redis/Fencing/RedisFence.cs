@@ -1,5 +1,6 @@
 using AspireElection.Stores.Redis;
 using AspireElection.Telemetry;
+using AspireElection.Timing;
 using StackExchange.Redis;
 
 namespace AspireElection.Fencing;
@@ -47,6 +48,7 @@ public static class RedisFence
         TimeSpan? expiry = null,
         CancellationToken cancellationToken = default)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(term);
         ArgumentNullException.ThrowIfNull(entries);

@@ -1,8 +1,8 @@
-using System.Collections.Concurrent;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Core;
+using AspireElection.Tests.Hosting;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -112,7 +112,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         await host.StopAsync();
         var runs = _journal.Lines.Where(l => l.StartsWith("run with", StringComparison.Ordinal)).ToList();
         Assert.Equal(runs.Count, runs.Distinct().Count());
-        Assert.Equal(runs.Count, _journal.Lines.Count(l => l.StartsWith("context disposed", StringComparison.Ordinal)) - 1);
+        Assert.All(runs, run => Assert.Contains(run.Replace("run with", "context disposed", StringComparison.Ordinal), _journal.Lines));
     }
 
     [Fact]
@@ -188,17 +188,6 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     private sealed record NodeName(string Value);
-
-    private sealed class Journal
-    {
-        private readonly ConcurrentQueue<string> _lines = new();
-
-        public IReadOnlyList<string> Lines => [.. _lines];
-
-        public void Write(string line) => _lines.Enqueue(line);
-
-        public Task UntilAsync(string line) => Wait.UntilAsync(() => _lines.Contains(line), line, () => string.Join('\n', _lines));
-    }
 
     private sealed class Consumer(Journal journal, NodeName node) : BackgroundService
     {

@@ -95,7 +95,6 @@ public sealed class TestElectionTests
         using var host = builder.Build();
         var node = host.GetElection("shop");
         var waiting = node.WaitForJobAsync("migrations", limit.Token);
-        Assert.False(waiting.IsCompleted);
         await test.LeadAsync(node, limit.Token);
         await waiting;
         await host.StartAsync(limit.Token);

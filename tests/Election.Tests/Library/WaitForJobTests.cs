@@ -1,41 +1,106 @@
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using AspireElection.Tests.Hosting;
 
 namespace AspireElection.Tests.Library;
 
-/// <summary>Hosts that wait for their migrations before they serve.</summary>
-public sealed class WaitForJobTests
+/// <summary>Replicas that wait for a job of the leader before they serve.</summary>
+public sealed class WaitForJobTests : IAsyncDisposable
 {
+    private static readonly JobSchedule Hourly = JobSchedule.Every(TimeSpan.FromHours(1));
+
+    private readonly InProcessStore _store = new();
+    private readonly Journal _journal = new();
+
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_replica_gets_the_leadership_for_a_job_that_the_leader_lacks_and_its_priority_never_changes(bool runsOnce)
+    {
+        await using var old = await ShortLease("old", election => election.AddJob("warm", JobSchedule.Once("v1"), () => { })).LeadAsync();
+        await old.WaitForAsync("warm");
+        var job = runsOnce ? "warm" : "other";
+        await using var next = ShortLease("next", election => election.AddJob(job, runsOnce ? JobSchedule.Once("v2") : Hourly, () => { }));
+
+        var overlapping = Task.WhenAll(next.WaitForAsync(job), next.WaitForAsync(job));
+        await next.UntilLoggedAsync("this node has requested a handover");
+        Assert.Equal(0, next.Node.Priority);
+        await overlapping;
+
+        await Wait.UntilAsync(async () => (await _store.ListAsync(Replica.Election, default)).All(member => member.Priority == 0), "the request is withdrawn");
+    }
+
     [Fact]
-    public async Task In_a_rolling_update_the_leader_of_the_version_before_makes_way()
+    public async Task A_replica_whose_job_fails_returns_the_leadership()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        await using var store = new InProcessStore();
-        using var old = Build(store, "old", "v1");
-        await old.StartAsync(limit.Token);
-        await old.GetElection("shop").WaitForJobAsync("migrations", limit.Token);
-        Assert.True(old.GetElection("shop").IsLeader);
+        await using var old = await ShortLease("old", _ => { }).LeadAsync();
+        var firstTerm = old.Node.Snapshot().Term;
+        await using var next = ShortLease("next", election => election.AddJob("warm", Hourly, () => throw new InvalidOperationException("The cache is full.")));
 
-        // The old one goes on serving until the new one is ready.
-        using var next = Build(store, "next", "v2");
-        var node = next.GetElection("shop");
-        await node.WaitForJobAsync("migrations", limit.Token);
-        Assert.True(node.IsLeader);
-        Assert.Equal(0, node.Priority);
-        await next.StartAsync(limit.Token);
-        await next.StopAsync(limit.Token);
-        await old.StopAsync(limit.Token);
+        var waiting = next.WaitForAsync("warm");
+        await next.UntilLoggedAsync("resigns so that another node can lead, because job 'warm' failed");
+        await Wait.UntilAsync(() => old.Node.Leadership?.Token > firstTerm, "the old build leads again");
+
+        Assert.False(waiting.IsCompleted);
     }
 
-    private static IHost Build(InProcessStore store, string node, string version)
+    [Fact]
+    public async Task A_replica_requests_nothing_from_a_leader_that_has_the_job_and_logs_its_error()
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddScoped<object>();
-        builder.AddElection("shop", o => (o.NodeId, o.LeaseDuration, o.Rehearses) = (node, TimeSpan.FromSeconds(3), false))
-            .UseStore(store)
-            .AddMigrations<object>((_, _) => Task.CompletedTask, version);
-        return builder.Build();
+        await using var leader = await Failing("leader").LeadAsync();
+        await using var follower = Failing("follower");
+
+        _ = follower.WaitForAsync("seed");
+        await follower.UntilLoggedAsync("it failed on leader: The database is read-only.");
+        await Wait.UntilAsync(async () => await leader.StateAsync("seed") is { Runs: >= 3 }, "the leader has retried for longer than a replica waits for a catalog");
+
+        Assert.DoesNotContain(follower.Log, line => line.Contains("handover", StringComparison.Ordinal));
+
+        Replica Failing(string node) => new(node, _store, election => election.AddJob("seed", JobSchedule.Once("v1"), () => throw new InvalidOperationException("The database is read-only.")));
     }
+
+    [Fact]
+    public async Task A_replica_requests_no_handover_for_a_job_that_is_not_due()
+    {
+        await using var old = await new Replica("old", _store, election => election.AddJob("other", Hourly, () => { })).LeadAsync();
+        await using var next = new Replica("next", _store, election => election.AddJob("leap-day", JobSchedule.Cron("0 0 29 2 MON"), () => { }));
+
+        _ = next.WaitForAsync("leap-day");
+
+        await next.UntilLoggedAsync("it is next due at");
+    }
+
+    [Fact]
+    public async Task Until_the_host_starts_only_the_awaited_job_and_the_Once_jobs_before_it_run()
+    {
+        await using var replica = new Replica(
+            "one",
+            _store,
+            election => election
+                .AddJob("periodic", Hourly, () => _journal.Write("periodic"))
+                .AddJob("before", JobSchedule.Once("1"), () => _journal.Write("before"))
+                .AddJob("awaited", JobSchedule.Once("1"), () => _journal.Write("awaited"))
+                .AddJob("after", JobSchedule.Once("1"), () => _journal.Write("after")),
+            options => options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function"))));
+
+        await replica.WaitForAsync("awaited");
+        _journal.Write("host starts");
+        await replica.StartAsync();
+        await Task.WhenAll(_journal.UntilAsync("periodic"), _journal.UntilAsync("function"));
+
+        Assert.Equal(["before", "awaited", "host starts", "after", "periodic"], _journal.Lines.Where(line => line != "function"));
+        Assert.DoesNotContain("function", _journal.Lines.Take(3));
+    }
+
+    [Theory]
+    [InlineData("GetDocument.Insider", true)]
+    [InlineData("ef", true)]
+    [InlineData("Shop", false)]
+    public void Build_time_tools_are_recognized_by_their_entry_assembly(string assembly, bool isTool) => Assert.Equal(isTool, BuildTool.Is(assembly));
+
+    /// <summary>A leader yields to a request only after its first lease.</summary>
+    private Replica ShortLease(string node, Action<ElectionBuilder> add) => new(node, _store, add, options => options.LeaseDuration = TimeSpan.FromSeconds(3));
 }

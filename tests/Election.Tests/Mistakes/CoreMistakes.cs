@@ -90,9 +90,9 @@ internal static class CoreMistakes
         new("a job that runs once is recorded before it ran", "it crashes, and nobody repeats it",
             new Edit("Core/Jobs/JobPlan.cs", "                Progress = null,\n            };", "                Progress = null,\n                DoneVersion = schedule.Version,\n            };")),
         new("a job that runs once never runs", "nobody misses a migration that no node applied",
-            new Edit("Core/Jobs/JobPlan.cs", "schedule.Version is { } version && version == _state.DoneVersion", "schedule.Version is not null")),
+            new Edit("Core/Jobs/JobPlan.cs", "_schedule.Version is { } version && _versions.Contains(version)", "_schedule.Version is not null")),
         new("what was done is not looked up", "each leader migrates anew",
-            new Edit("Core/Jobs/JobPlan.cs", "schedule.Version is { } version && version == _state.DoneVersion", "schedule.Version is { Length: 0 }")),
+            new Edit("Core/Jobs/JobPlan.cs", "_schedule.Version is { } version && _versions.Contains(version)", "_schedule.Version is { Length: 0 }")),
         new("a job that failed counts as done", "a migration that threw is never tried again",
             new Edit("Core/Jobs/JobPlan.cs", "                State = \"failed\",", "                State = \"failed\",\n                DoneVersion = schedule.Version,")),
     ];

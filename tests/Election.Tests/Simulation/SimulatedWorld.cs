@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Simulation;
 /// One thread, one clock: everything that awaits goes on in the order in which it became ready, and time moves only
 /// when nothing is ready. So a test of a ten second lease takes milliseconds, and does the same each time.
 /// </summary>
-internal sealed class SimulatedWorld : SynchronizationContext
+internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
 {
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
     private readonly List<Candidate> _candidates = [];

@@ -1,5 +1,6 @@
 using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Simulation;
+using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
@@ -105,7 +106,7 @@ public sealed class InProcessTests
         new("jobs", new CandidateId(node, "x"), TimeSpan.FromSeconds(10), priority);
 
     /// <summary>A node that goes on only when it is pumped.</summary>
-    private sealed class Node : SynchronizationContext
+    private sealed class Node : SynchronizationContext, ISimulatedContext
     {
         private readonly Queue<(SendOrPostCallback, object?)> _posted = new();
 

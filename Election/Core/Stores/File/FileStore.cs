@@ -67,6 +67,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         var files = Of(candidacy.Election);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposing.Token);
@@ -84,6 +85,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
         return Of(term.Election).Seat.RenewAsync(term, leaseDuration);
@@ -92,6 +94,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
         return Of(term.Election).Seat.ReleaseAsync(term);
@@ -108,6 +111,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
         return Use(self.Election, files => files.Members.Heartbeat(self), cancellationToken);
     }
@@ -119,6 +123,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         cancellationToken.ThrowIfCancellationRequested();
         await _folder.Do(() => Of(election).Members.Leave(id));
     }
@@ -135,6 +140,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
         await Of(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value);
@@ -143,6 +149,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public async ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         cancellationToken.ThrowIfCancellationRequested();
@@ -157,6 +164,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         await _disposing.CancelAsync();
         _observations?.Close(new ObjectDisposedException(nameof(FileStore)));
         FolderWatch? watch;

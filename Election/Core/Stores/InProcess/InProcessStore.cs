@@ -30,6 +30,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         return Of(candidacy.Election).Seat.AcquireAsync(candidacy, cancellationToken);
     }

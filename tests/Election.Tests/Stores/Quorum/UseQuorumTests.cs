@@ -35,6 +35,23 @@ public sealed class UseQuorumTests
     }
 
     [Fact]
+    public async Task A_wait_for_migrations_fails_before_the_host_listens_and_succeeds_afterwards()
+    {
+        using var folder = new LockFolder();
+        var peers = Enumerable.Range(1, 2).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
+        await using var first = Build("p1", peers, folder.Path, hasMigrations: true);
+        await using var second = Build("p2", peers, folder.Path, hasMigrations: true);
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => first.GetElection("jobs").WaitForJobAsync("migrations").WaitAsync(Bound));
+        Assert.Contains("cannot elect until the host listens", refusal.Message, StringComparison.Ordinal);
+
+        await Task.WhenAll(first.StartAsync(), second.StartAsync());
+        await Task.WhenAll(first.GetElection("jobs").WaitForJobAsync("migrations"), second.GetElection("jobs").WaitForJobAsync("migrations")).WaitAsync(TimeSpan.FromMinutes(1));
+        await Wait.UntilAsync(
+            async () => await AspireElection.Jobs.JobState.ReadAllAsync(second.GetElection("jobs").Store, "jobs", default) is [{ Job: "migrations", State: "done" }], "the success is shown");
+    }
+
+    [Fact]
     public async Task Two_peers_with_one_address_end_the_start()
     {
         using var folder = new LockFolder();
@@ -46,16 +63,18 @@ public sealed class UseQuorumTests
         Assert.StartsWith("Peers has the address 'h:1' for 'a' and 'b'; allowed: an address for each", wrong.Message, StringComparison.Ordinal);
     }
 
-    private static WebApplication Build(string id, Dictionary<string, Uri> peers, string folder)
+    private static WebApplication Build(string id, Dictionary<string, Uri> peers, string folder, bool hasMigrations = false)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls(peers[id].GetLeftPart(UriPartial.Authority));
         builder.Logging.ClearProviders();
-        builder.AddElection("jobs", options =>
+        var election = builder.AddElection("jobs", options =>
         {
             options.NodeId = id;
             options.LeaseDuration = TimeSpan.FromSeconds(5);
         }).UseQuorum(Options(id, peers, folder));
+        if (hasMigrations)
+            election.AddMigrations<IServiceProvider>((_, _) => Task.CompletedTask);
         var app = builder.Build();
         var peer = app.Services.GetRequiredService<QuorumStore>();
         PeersInProcess.MapQuorum(app, peer);

@@ -1,10 +1,12 @@
+using AspireElection.Timing;
+
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
 /// One life of one process: its clocks, and what is ready to run on it. It runs nothing while it is paused or
 /// suspended, and nothing ever again once it has crashed.
 /// </summary>
-internal sealed class Host : SynchronizationContext
+internal sealed class Host : SynchronizationContext, ISimulatedContext
 {
     private const int LatestTimer = 10_000;
 

@@ -56,21 +56,22 @@ public sealed record JobSchedule
     }
 
     /// <summary>
-    /// Runs at the times of a cron expression, such as <c>0 2 * * *</c> for each night at two. If nobody led at some of them, the
-    /// latest is made up for once. Where the clocks change, a time that is skipped runs right after the gap, and one that comes
-    /// twice runs once.
+    /// Runs at the times of a cron expression, such as <c>0 2 * * *</c> for 02:00 every night. If occurrences passed without a leader, the job runs once to catch up.
     /// </summary>
-    /// <param name="expression">Minute, hour, day of the month, month, day of the week; with six fields the first one is the second.</param>
-    /// <param name="timeZone">The IANA name of its time zone, such as <c>Europe/Berlin</c>.</param>
-    /// <exception cref="ArgumentException">The expression or the time zone cannot be understood.</exception>
+    /// <remarks>
+    /// Weekdays count from 0 for Sunday. If the day of the month and the day of the week are both restricted, both must match. A time that daylight saving
+    /// skips runs right after the gap. In the repeated autumn hour a fixed time runs once, and an interval such as <c>*/15</c> runs in both passes.
+    /// </remarks>
+    /// <param name="expression">Minute, hour, day of the month, month and day of the week. With six fields, the first is the second.</param>
+    /// <param name="timeZone">An IANA time zone ID, such as <c>Europe/Berlin</c>. Default UTC.</param>
+    /// <exception cref="ArgumentException">The expression is invalid, or the time zone was not found.</exception>
     public static JobSchedule Cron(string expression, string timeZone = "UTC")
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(expression);
-        var fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        var normalized = CronSyntax.Normalize(expression);
         try
         {
-            var hours = CronExpression.Parse(expression, fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
-            return new JobSchedule(string.Join(' ', fields), hours, TimeZoneInfo.FindSystemTimeZoneById(timeZone));
+            return new JobSchedule(normalized, CronSyntax.Parse(normalized), TimeZoneInfo.FindSystemTimeZoneById(timeZone));
         }
         catch (CronFormatException wrong)
         {

@@ -32,15 +32,18 @@ internal sealed class JobNotes(string job, Leadership held, ILedger ledger, Time
     /// </summary>
     /// <param name="state">The state that the run left.</param>
     /// <param name="runs">The last runs, this one included.</param>
+    /// <param name="versions">The versions that succeeded, if they have to be recorded; otherwise null.</param>
     /// <param name="nextAt">When the next run is due, as a timestamp.</param>
     /// <param name="stopping">Whether there will be none.</param>
-    public async Task WriteResultAsync(JobState state, IReadOnlyList<PastRun> runs, long nextAt, CancellationToken stopping)
+    public async Task WriteResultAsync(JobState state, IReadOnlyList<PastRun> runs, IReadOnlyList<string>? versions, long nextAt, CancellationToken stopping)
     {
         (string Key, string Value)[] left =
         [
             (JobState.KeyPrefix + job, state.ToJson()),
             (JobState.KeyPrefix + job + PastRun.KeySuffix, PastRun.ToJson(runs)),
         ];
+        if (versions is not null)
+            left = [.. left, (JobState.KeyPrefix + job + JobRecord.VersionsSuffix, JobRecord.ToJson(versions))];
         var isTold = false;
         while (true)
         {

@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using AspireElection.Migrations;
 using AspireElection.Stores;
+using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
@@ -17,13 +19,15 @@ public sealed record JobState
     /// <summary>How many characters of an error are kept.</summary>
     public const int LongestError = 4000;
 
+    internal const string Removed = "removed: the leader's build does not have this job";
+
     /// <summary>The job's name.</summary>
     public required string Job { get; init; }
 
     /// <summary>Its schedule in words.</summary>
     public required string Schedule { get; init; }
 
-    /// <summary><c>waiting</c>, <c>running</c>, <c>done</c>, <c>failed</c>, or <c>skipped: </c> and why.</summary>
+    /// <summary><c>waiting</c>, <c>running</c>, <c>done</c>, <c>failed</c>, or <c>skipped: </c> or <c>removed: </c> followed by the reason.</summary>
     [AllowNull]
     public string State { get; init => field = value ?? "waiting"; } = "waiting";
 
@@ -68,23 +72,28 @@ public sealed record JobState
     [JsonIgnore]
     public IReadOnlyList<PastRun> LastRuns { get; init; } = [];
 
-    /// <summary>The states of all jobs of an election, by name; asks the store.</summary>
+    /// <summary>Reads the states of all jobs of an election from the store, ordered by name.</summary>
+    /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
     public static async Task<IReadOnlyList<JobState>> ReadAllAsync(ILedger ledger, string election, CancellationToken cancellationToken)
     {
+        using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(ledger);
-        var written = await ledger.ReadAsync(election, KeyPrefix, cancellationToken);
-        return
-        [
-            .. written.Where(e => !e.Key.EndsWith(PastRun.KeySuffix, StringComparison.Ordinal))
-                .OrderBy(e => e.Key, StringComparer.Ordinal)
-                .Select(e => FromJson(e.Value) is { } state
-                    // By its key: what it calls itself may be the name of another.
-                    ? state with { Job = ForeignText.Line(e.Key[KeyPrefix.Length..]), LastRuns = PastRun.FromJson(written.GetValueOrDefault(e.Key + PastRun.KeySuffix)) }
-                    : null)
-                .OfType<JobState>()
-                .DistinctBy(s => s.Job),
-        ];
+        var entries = await ledger.ReadAsync(election, KeyPrefix, cancellationToken);
+        var states = entries.Keys.Select(key => key[KeyPrefix.Length..])
+            .Where(job => job != MigrationJob.JobName && !job.EndsWith(PastRun.KeySuffix, StringComparison.Ordinal))
+            .Select(job => ForDisplay(job, JobRecord.From(entries, job)))
+            .OfType<JobState>()
+            .ToList();
+        // A run under a later term shows that the catalog is not the current leader's.
+        if (JobCatalog.From(entries) is { } catalog && states.TrueForAll(state => state.LastTerm <= catalog.Term))
+            states = states.ConvertAll(state => catalog.Jobs.ContainsKey(state.Job) ? state : state with { State = Removed, NextRun = null });
+        var migrations = ForDisplay(MigrationJob.JobName, await MigrationRecord.ReadForDisplayAsync(ledger, election, entries, cancellationToken));
+        return [.. states.Append(migrations).OfType<JobState>().OrderBy(state => state.Job, StringComparer.Ordinal).DistinctBy(state => state.Job)];
     }
+
+    /// <summary>The name comes from the key, because the value could claim the name of another job.</summary>
+    private static JobState? ForDisplay(string job, JobRecord record) =>
+        record.State is { } state ? state with { Job = ForeignText.Line(job), LastRuns = record.Runs } : null;
 
     private static DateTimeOffset? Reasonable(DateTimeOffset? time) => time is { Year: >= 2000 and < 2200 } ? time : null;
 

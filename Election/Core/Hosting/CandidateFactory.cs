@@ -1,0 +1,50 @@
+using AspireElection.History;
+using AspireElection.Jobs;
+using AspireElection.Migrations;
+using AspireElection.Stores;
+using AspireElection.Stores.InProcess;
+using AspireElection.Testing;
+using AspireElection.Timing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+
+namespace AspireElection.Hosting;
+
+/// <summary>Creates the candidate of an election from a host's services.</summary>
+internal static class CandidateFactory
+{
+    public static ILogger LoggerOf(IServiceProvider services) => services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election") ?? NullLogger.Instance;
+
+    public static ElectionOptions OptionsOf(IServiceProvider services, string election) => services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election);
+
+    public static Candidate Create(IServiceProvider services, string election)
+    {
+        var (options, logger) = (OptionsOf(services, election), LoggerOf(services));
+        // At build time the store and the jobs may lack their connection strings.
+        if (BuildTool.IsRunning)
+            return new Candidate(election, new InProcessStore(), options, logger);
+        var store = services.GetKeyedService<IElectionStore>(election)
+            ?? throw new InvalidOperationException($"Election '{election}' has no store: add one, such as .UseRedis() or .UseFile(folder).");
+        var candidate = new Candidate(election, services.GetKeyedService<StoreWrapper>(election)?.Around(store) ?? store, options, logger)
+        {
+            Startup = new HostStartup(services.GetService<IHostApplicationLifetime>(), store is IPeerStore { NeedsListener: true }, BootClock.Instance),
+        };
+        var jobs = services.GetKeyedServices<ILeaderJob>(election).ToList();
+        JobValidation.ThrowIfInvalid(election, jobs);
+        // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
+        if (jobs.OfType<MigrationJob>().SingleOrDefault() is { SkipReason: null } migrations)
+        {
+            jobs.Remove(migrations);
+            var name = MigrationElection.NameOf(election, isTaken: name => services.GetServices<ElectionName>().Any(other => other.Value == name));
+            candidate.Migrator = new Migrator(candidate, migrations, new MigrationElection(name, candidate, options), store as IDatabaseStore);
+        }
+
+        var throttle = services.GetRequiredKeyedService<SemaphoreSlim>(nameof(TransitionRecorder));
+        LeaderWork.AddTo(candidate, jobs, options, throttle, (store as TestElection)?.JobClock ?? BootClock.Instance);
+        services.GetRequiredService<Rehearsal>().For(options);
+        return candidate;
+    }
+}

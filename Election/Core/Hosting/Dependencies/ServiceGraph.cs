@@ -1,0 +1,92 @@
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Hosting;
+
+/// <summary>Answers questions about a class's constructor dependencies from the host's registrations.</summary>
+internal sealed class ServiceGraph(IServiceCollection registrations, IServiceProvider services)
+{
+    /// <summary>Whether the class needs a scoped service, or a transient one that takes <see cref="IServiceProvider"/>, as a mediator does.</summary>
+    /// <remarks>Trying to create the class would not show this: outside Development, the host shares a scoped service for its whole lifetime without an error.</remarks>
+    public bool NeedsScope(Type type) => NeedsScope(type, []);
+
+    /// <summary>Why the class cannot be created, or null. It is not created here, because only the leader may have an instance.</summary>
+    public string? FindMissingDependency(Type type) => FindMissingDependency(type, []);
+
+    /// <summary>The singletons that are instances of the type, whichever of its interfaces they are registered as. Those that the host itself runs are excluded.</summary>
+    public IEnumerable<object> SingletonsOf(Type type, bool includeKeyed) => registrations
+        .Where(r => r.Lifetime == ServiceLifetime.Singleton && r.ServiceType.IsAssignableFrom(type) && r.ServiceType != typeof(Microsoft.Extensions.Hosting.IHostedService))
+        .Where(r => !r.IsKeyedService || (includeKeyed && r.ServiceKey != KeyedService.AnyKey))
+        .Where(r => ImplementationOf(r) is not { } implementation || type.IsAssignableFrom(implementation))
+        .OrderByDescending(r => r.ServiceType == type)
+        .SelectMany(r => (r.IsKeyedService ? services.GetKeyedServices(r.ServiceType, r.ServiceKey) : services.GetServices(r.ServiceType)).Reverse())
+        .OfType<object>()
+        .Where(type.IsInstanceOfType);
+
+    private static Type? ImplementationOf(ServiceDescriptor registration) =>
+        registration.IsKeyedService ? registration.KeyedImplementationType : registration.ImplementationType;
+
+    private static IEnumerable<ParameterInfo> ParametersOf(Type type) => type.GetConstructors().SelectMany(c => c.GetParameters());
+
+    private bool NeedsScope(Type type, HashSet<Type> seen) =>
+        seen.Add(type) && ParametersOf(type).SelectMany(RegistrationsOf).Any(registration => registration.Lifetime switch
+        {
+            ServiceLifetime.Scoped => true,
+            ServiceLifetime.Transient when (ImplementationOf(registration) ?? ProbeFactory(registration)) is { } implementation =>
+                ParametersOf(implementation).Any(p => p.ParameterType == typeof(IServiceProvider)) || NeedsScope(implementation, seen),
+            _ => false,
+        });
+
+    /// <summary>Only its result shows which class a factory creates. Mediators register their interfaces this way.</summary>
+    private Type? ProbeFactory(ServiceDescriptor registration)
+    {
+        if (registration.ServiceKey == KeyedService.AnyKey)
+            return null;
+        var scope = services.CreateAsyncScope();
+        try
+        {
+            return (registration.IsKeyedService
+                ? scope.ServiceProvider.GetRequiredKeyedService(registration.ServiceType, registration.ServiceKey)
+                : scope.ServiceProvider.GetService(registration.ServiceType))?.GetType();
+        }
+        finally
+        {
+            Disposal.Wait(scope.DisposeAsync);
+        }
+    }
+
+    private string? FindMissingDependency(Type type, HashSet<Type> seen)
+    {
+        if (type.ContainsGenericParameters || !seen.Add(type))
+            return null;
+        var problems = type.GetConstructors().Select(c => c.GetParameters().Select(ProblemOf).FirstOrDefault(problem => problem is not null)).ToList();
+        return problems.Count == 0 ? $"'{type}' has no public constructor" : problems.Contains(null) ? null : problems[0];
+
+        string? ProblemOf(ParameterInfo parameter)
+        {
+            var keyed = parameter.GetCustomAttribute<FromKeyedServicesAttribute>();
+            if (parameter.HasDefaultValue || parameter.IsDefined(typeof(ServiceKeyAttribute)) || keyed is { Key: null })
+                return null;
+            var isRegistered = keyed is null
+                ? services.GetService<IServiceProviderIsService>()?.IsService(parameter.ParameterType)
+                : services.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(parameter.ParameterType, keyed.Key);
+            return isRegistered == false
+                ? $"Unable to resolve service for type '{parameter.ParameterType}' while attempting to activate '{type}'"
+                : RegistrationsOf(parameter).Select(ImplementationOf).OfType<Type>().Select(t => FindMissingDependency(t, seen)).FirstOrDefault(problem => problem is not null);
+        }
+    }
+
+    /// <summary>The registrations that the container uses for a parameter: all of them for an <see cref="IEnumerable{T}"/>, otherwise the last.</summary>
+    private IEnumerable<ServiceDescriptor> RegistrationsOf(ParameterInfo parameter)
+    {
+        var key = parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
+        var wantsAll = DefinitionOf(parameter.ParameterType) == typeof(IEnumerable<>);
+        var type = wantsAll ? parameter.ParameterType.GetGenericArguments()[0] : parameter.ParameterType;
+        var matches = registrations
+            .Where(r => (r.ServiceType == type || r.ServiceType == DefinitionOf(type)) && (Equals(r.ServiceKey, key) || (key is not null && r.ServiceKey == KeyedService.AnyKey)))
+            .OrderBy(r => r.ServiceType == type);
+        return wantsAll ? matches : matches.TakeLast(1);
+
+        static Type? DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Runtime.InteropServices;
+using AspireElection.Timing;
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.Hosting;
+
+/// <summary>Takes the place of the host's lifetime for a candidate that waits for a job before its host has started.</summary>
+/// <param name="lifetime">Null if the services belong to no host.</param>
+/// <param name="needsListener">Whether the store cannot elect until the host listens.</param>
+/// <param name="clock">Measures the limits.</param>
+internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needsListener, TimeProvider clock)
+{
+    private static readonly TimeSpan UntilStarting = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan UntilStarted = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan UntilTerminated = TimeSpan.FromSeconds(1);
+
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isStarting;
+    private volatile bool _wasSignalled;
+
+    public void OnStarting() => _isStarting = true;
+
+    public void OnStarted() => _started.TrySetResult();
+
+    /// <summary>Runs a wait, and stops the candidate if the application is asked to exit meanwhile.</summary>
+    public async Task SuperviseAsync(Candidate candidate, Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
+    {
+        if (_started.Task.IsCompleted || lifetime is null)
+        {
+            await wait(cancellationToken);
+            return;
+        }
+
+        await using var stopping = lifetime.ApplicationStopping.Register(() => _ = candidate.StopAsync());
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => OnSignal(candidate));
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => OnSignal(candidate));
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            var waiting = wait(abandon.Token);
+            if (needsListener && !await ListensInTimeAsync(waiting))
+            {
+                await abandon.CancelAsync();
+                throw new InvalidOperationException(
+                    $"Election '{candidate.Election}' uses the {candidate.Store.Kind} store, which cannot elect until the host listens. "
+                    + $"Call {nameof(Candidate.WaitForJobAsync)} after 'await app.StartAsync()', and then 'await app.WaitForShutdownAsync()'.");
+            }
+
+            await waiting;
+        }
+        catch (OperationCanceledException) when (_wasSignalled)
+        {
+            // The runtime ends the process when the signal handler returns. Throwing before that would print an unhandled exception.
+            await candidate.StopAsync(CancellationToken.None);
+            await Task.Delay(UntilTerminated, clock, CancellationToken.None);
+            throw;
+        }
+    }
+
+    /// <summary>The application may be starting its host concurrently with the wait.</summary>
+    private async Task<bool> ListensInTimeAsync(Task waiting)
+    {
+        var either = Task.WhenAny(waiting, _started.Task);
+        return await either.CompletesWithinAsync(UntilStarting, clock) || (_isStarting && await either.CompletesWithinAsync(UntilStarted, clock));
+    }
+
+    private void OnSignal(Candidate candidate)
+    {
+        // From its start on, the host handles the signals.
+        if (_isStarting)
+            return;
+        _wasSignalled = true;
+        candidate.StopAsync().GetAwaiter().GetResult();
+    }
+}

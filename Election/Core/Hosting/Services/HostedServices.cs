@@ -1,0 +1,22 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Hosting;
+
+/// <summary>What the hosted services of one election share.</summary>
+/// <param name="Registrations">In the order in which they were added.</param>
+/// <param name="Graph">The host's registrations.</param>
+/// <param name="Scopes">Creates a scope for each start.</param>
+/// <param name="Host">The host's startup timeout and concurrency settings.</param>
+/// <param name="DrainLimit">How long a stop may take.</param>
+/// <param name="Clock">Measures these limits.</param>
+/// <param name="Logger">The election's logger.</param>
+internal sealed record HostedServices(
+    IReadOnlyList<ServiceRegistration> Registrations, ServiceGraph Graph, IServiceScopeFactory Scopes, HostOptions Host, TimeSpan DrainLimit, TimeProvider Clock, ILogger Logger)
+{
+    private readonly ConditionalWeakTable<Leadership, ServiceOrder> _orders = [];
+
+    public ServiceOrder OrderOf(Leadership held) => _orders.GetValue(held, _ => new ServiceOrder(Registrations, Host, held, Clock));
+}

@@ -1,0 +1,27 @@
+namespace AspireElection.Hosting;
+
+/// <summary>Orders lifecycle calls as the generic host does: all services complete one phase, in order, before any begins the next.</summary>
+/// <param name="services">The number of services.</param>
+/// <param name="phases">The number of phases.</param>
+/// <param name="isConcurrent">Whether the services run a phase concurrently.</param>
+/// <param name="isReversed">Whether the last service goes first.</param>
+internal sealed class PhaseSequence(int services, int phases, bool isConcurrent, bool isReversed)
+{
+    // In the order of the calls.
+    private readonly TaskCompletionSource[] _calls =
+        [.. Enumerable.Range(0, services * phases).Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))];
+
+    /// <summary>Completes when the service may begin the phase.</summary>
+    public Task TurnOf(int service, int phase) => Task.WhenAll(_calls.Take(isConcurrent ? phase * services : IndexOf(service, phase)).Select(call => call.Task));
+
+    public void Complete(int service, int phase) => _calls[IndexOf(service, phase)].TrySetResult();
+
+    /// <summary>No other service waits for this one any more.</summary>
+    public void Withdraw(int service)
+    {
+        for (var phase = 0; phase < phases; phase++)
+            Complete(service, phase);
+    }
+
+    private int IndexOf(int service, int phase) => (phase * services) + (isReversed ? services - 1 - service : service);
+}

@@ -1,0 +1,78 @@
+using AspireElection.Timing;
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.Hosting;
+
+/// <summary>The order in which the hosted services of one term start and stop. Each service is a separate job, so that one can restart alone.</summary>
+internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, HostOptions host, Leadership held, TimeProvider clock)
+{
+    /// <summary>
+    /// How long a start waits for a service that is backing off, or for one from <see cref="ElectionBuilder.AddLeaderService{TService}"/>,
+    /// whose <c>StartAsync</c> may run for the whole term.
+    /// </summary>
+    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(3);
+
+    private readonly PhaseSequence _start = new(services.Count, phases: 3, host.ServicesStartConcurrently, isReversed: false);
+    private readonly PhaseSequence _stop = new(services.Count, phases: 4, host.ServicesStopConcurrently, isReversed: true);
+    private readonly int[] _isActive = new int[services.Count];
+
+    /// <summary>Makes a service part of the order until the result is disposed.</summary>
+    public IDisposable Join(int service)
+    {
+        Interlocked.Exchange(ref _isActive[service], 1);
+        return new Undo(() =>
+        {
+            Interlocked.Exchange(ref _isActive[service], 0);
+            _start.Withdraw(service);
+            if (held.Resigning.IsCancellationRequested)
+                _stop.Withdraw(service);
+        });
+    }
+
+    /// <summary>Makes a start call when it is the service's turn.</summary>
+    public async Task StartAsync(int service, int phase, Func<Task> call, CancellationToken cancellationToken)
+    {
+        var turn = _start.TurnOf(service, phase);
+        if (!await turn.CompletesWithinAsync(StartPatience, clock, cancellationToken))
+        {
+            Withdraw(_start, other => !IsActive(other) || services[other].RestartsAfterReturn);
+            await turn.WaitAsync(cancellationToken);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        await call();
+        _start.Complete(service, phase);
+    }
+
+    /// <summary>Makes a stop call when it is the service's turn, or at the deadline. A service that restarts within the term waits for no other.</summary>
+    public async Task StopAsync(int service, int phase, Func<Task> call, long deadline)
+    {
+        if (!held.Resigning.IsCancellationRequested)
+        {
+            await call();
+            return;
+        }
+
+        Withdraw(_stop, other => !IsActive(other));
+        // The earlier phases were not reported if the stop began as a restart.
+        for (var earlier = 0; earlier < phase; earlier++)
+            _stop.Complete(service, earlier);
+        await _stop.TurnOf(service, phase).CompletesWithinAsync(clock.Until(deadline), clock, held.Lost);
+        try
+        {
+            await call();
+        }
+        finally
+        {
+            _stop.Complete(service, phase);
+        }
+    }
+
+    private bool IsActive(int service) => Volatile.Read(ref _isActive[service]) == 1;
+
+    private void Withdraw(PhaseSequence sequence, Func<int, bool> which)
+    {
+        foreach (var service in Enumerable.Range(0, services.Count).Where(which))
+            sequence.Withdraw(service);
+    }
+}

@@ -1,0 +1,29 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.Hosting;
+
+/// <summary>A hosted service that was added to an election.</summary>
+/// <param name="Name">Its name as a job.</param>
+/// <param name="Type">Its class, or the type that the factory returns.</param>
+/// <param name="Factory">Null if the service is created by its constructor, or is a registered singleton.</param>
+/// <param name="RestartsAfterReturn">True for <see cref="ElectionBuilder.AddLeaderService{TService}"/>.</param>
+internal sealed record ServiceRegistration(string Name, Type Type, Func<IServiceProvider, IHostedService>? Factory, bool RestartsAfterReturn)
+{
+    /// <summary>Why the service cannot be created, or null.</summary>
+    public string? Validate(ServiceGraph graph) => Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
+
+    /// <summary>Gets the instance for one start. A singleton outlives the term, and the host disposes it.</summary>
+    public (IHostedService Service, bool IsSingleton) Resolve(ServiceGraph graph, IServiceProvider scope)
+    {
+        if (Factory is not null)
+        {
+            var created = Factory(scope) ?? throw new InvalidOperationException($"The factory of the hosted service '{Name}' returned null.");
+            return (created, graph.SingletonsOf(created.GetType(), includeKeyed: true).Any(singleton => ReferenceEquals(singleton, created)));
+        }
+
+        return FindSingleton(graph) is { } registered ? (registered, true) : ((IHostedService)ActivatorUtilities.CreateInstance(scope, Type), false);
+    }
+
+    private IHostedService? FindSingleton(ServiceGraph graph) => (IHostedService?)graph.SingletonsOf(Type, includeKeyed: false).FirstOrDefault();
+}

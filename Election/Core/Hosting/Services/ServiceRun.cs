@@ -1,0 +1,86 @@
+using AspireElection.Timing;
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.Hosting;
+
+/// <summary>The lifecycle calls of one start of a hosted service.</summary>
+internal sealed class ServiceRun(IHostedService service, HostedServices services, ServiceOrder order, int position, Leadership held) : IDisposable
+{
+    // BackgroundService links its stopping token to this one. The host never cancels it after the start, so that StopAsync is what ends ExecuteAsync.
+    private readonly CancellationTokenSource _start = new();
+    private readonly IHostedLifecycleService? _lifecycle = service as IHostedLifecycleService;
+    private CancellationTokenRegistration _whenStopped;
+    private bool _isStarted;
+
+    /// <summary>Null unless the service is a <see cref="BackgroundService"/> that has started.</summary>
+    public Task? ExecuteTask => _isStarted ? (service as BackgroundService)?.ExecuteTask : null;
+
+    public async Task StartAsync(CancellationToken stopping)
+    {
+        using var timeout = new CancellationTokenSource(services.Host.StartupTimeout, services.Clock);
+        await using var whenLate = timeout.Token.Register(_start.Cancel);
+        await using var whenStopped = stopping.Register(_start.Cancel);
+        var token = _start.Token;
+        await order.StartAsync(position, 0, () => _lifecycle?.StartingAsync(token) ?? Task.CompletedTask, token);
+        // On a dedicated thread, because StartAsync may block and lease renewals need the pool.
+        await order.StartAsync(position, 1, async () =>
+        {
+            await ElectionThreads.OfProcess.StartApart(() => service.StartAsync(token));
+            _isStarted = true;
+        }, token);
+        await order.StartAsync(position, 2, async () =>
+        {
+            await (_lifecycle?.StartedAsync(token) ?? Task.CompletedTask);
+            whenStopped.Unregister();
+        }, token);
+        // AddLeaderService has always cancelled this token when the term ends, and a plain service may run its loop on it.
+        if (services.Registrations[position].RestartsAfterReturn && service is not BackgroundService)
+            _whenStopped = stopping.Register(_start.Cancel);
+    }
+
+    /// <summary>Stops and disposes the service. As in the host, a call that throws does not prevent the next, and a service that failed to start is only disposed.</summary>
+    /// <param name="disposal">Disposes the service.</param>
+    /// <param name="collect">Runs a call and keeps its exception.</param>
+    public async Task StopAsync(Disposal disposal, Func<Func<Task>, Task> collect)
+    {
+        if (!_isStarted)
+        {
+            // A StartAsync that threw may already have begun ExecuteAsync.
+            await collect(_start.CancelAsync);
+            await collect(() => disposal.DisposeAsync().AsTask());
+            return;
+        }
+
+        // Half of the drain limit is reserved, so that a service that is slow to stop cannot leave the others without time.
+        var deadline = services.Clock.After(services.DrainLimit / 2);
+        using var limit = new CancellationTokenSource(services.DrainLimit, services.Clock);
+        await using var whenLost = held.Lost.Register(limit.Cancel);
+        // Another node may lead from then on, so the work must end even if an overridden StopAsync never reaches the base class.
+        await using var whenOver = limit.Token.Register(_start.Cancel);
+        await CallAsync(0, () => _lifecycle?.StoppingAsync(limit.Token) ?? Task.CompletedTask);
+        await CallAsync(1, () => service.StopAsync(limit.Token));
+        await CallAsync(2, () => _lifecycle?.StoppedAsync(limit.Token) ?? Task.CompletedTask);
+        if (ExecuteTask is { IsCompleted: false } work)
+        {
+            // Work that ignores its token is still awaited, so that the service never runs twice in this process.
+            await collect(_start.CancelAsync);
+            await Task.WhenAny(work);
+        }
+
+        await CallAsync(3, () => disposal.DisposeAsync().AsTask());
+        // In the generic host, the end of the process stops a loop that runs on the start token. Here the process may go on.
+        if (held.ToldToStopBecause != LossReason.Stopped)
+            await collect(_start.CancelAsync);
+
+        Task CallAsync(int phase, Func<Task> call) => collect(() => order.StopAsync(position, phase, call, deadline));
+    }
+
+    public void Dispose()
+    {
+        _whenStopped.Dispose();
+        // The cancellation of the stopping token runs its callbacks one at a time, and may not have reached this one.
+        if (_whenStopped != default)
+            _start.Cancel();
+        _start.Dispose();
+    }
+}

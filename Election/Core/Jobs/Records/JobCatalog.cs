@@ -1,0 +1,25 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using AspireElection.Stores;
+
+namespace AspireElection.Jobs;
+
+/// <summary>The jobs that a leader's build has. Earlier releases write no catalog.</summary>
+/// <param name="Term">The leader's fencing token.</param>
+/// <param name="Jobs">The version of each job by its name; null unless the job runs once.</param>
+internal sealed record JobCatalog(long Term, IReadOnlyDictionary<string, string?> Jobs)
+{
+    /// <summary>No job has this key, because a job's name is never empty.</summary>
+    public const string Key = JobState.KeyPrefix + "/catalog";
+
+    public static JobCatalog? From(IReadOnlyDictionary<string, string> entries) =>
+        entries.TryGetValue(Key, out var json) && ForeignJson.Parse(json, JobCatalogJson.Default.JobCatalog) is { Jobs: not null } catalog ? catalog : null;
+
+    public bool Contains(string job, string? version) => Jobs.TryGetValue(job, out var known) && known == version;
+
+    public string ToJson() => JsonSerializer.Serialize(this, JobCatalogJson.Default.JobCatalog);
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(JobCatalog))]
+internal sealed partial class JobCatalogJson : JsonSerializerContext;

@@ -1,0 +1,144 @@
+using AspireElection.Migrations;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// One wait for a job that runs on the leader. If the leader's build does not have the job, this node requests the leadership to run it,
+/// and returns the leadership if the run fails.
+/// </summary>
+internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJobs jobs, JobRun job)
+{
+    private static readonly TimeSpan LongestPollInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A leader that has the job shows it within this time, by its catalog or by a run.</summary>
+    private static readonly TimeSpan CatalogTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly WaitLog _log = new(job.Name, context.Election, context.Clock, context.Logger);
+
+    // These would run before the job, so their failure also blocks it.
+    private readonly string[] _required = [.. jobs.All.TakeWhile(j => j != job).Where(j => j.Settings.Schedule.Version is not null).Select(j => j.Name), job.Name];
+    private IDisposable? _handoverRequest;
+    private Task _yielding = Task.CompletedTask;
+    private (long Term, long Since) _leader;
+    private int _failedHandovers;
+    private long _nextRequestAt = long.MinValue;
+
+    private JobSchedule Schedule => job.Settings.Schedule;
+
+    private string? SkipAdvice =>
+        job.Job is MigrationJob ? ". SQL migrations need an NpgsqlDataSource among the host's services, or an election that uses UsePostgres(name)." : null;
+
+    private TimeProvider Clock => context.Clock;
+
+    /// <summary>A leader learns of a request from the heartbeats, which takes up to this long.</summary>
+    private TimeSpan HandoverTime => context.Times.Lease * 3;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        jobs.Admission?.Admit(_required);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            while (!await HasSucceededAsync(ended.Token))
+                await Task.Delay(context.Times.RetryPeriod < LongestPollInterval ? context.Times.RetryPeriod : LongestPollInterval, Clock, cancellationToken);
+        }
+        finally
+        {
+            _handoverRequest?.Dispose();
+            await ended.CancelAsync();
+        }
+    }
+
+    private async Task<bool> HasSucceededAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyDictionary<string, string> entries;
+        try
+        {
+            entries = await context.Store.ReadAsync(context.Election, JobState.KeyPrefix, cancellationToken);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            _log.Report($"the store is unavailable: {unavailable.Message}");
+            return false;
+        }
+
+        var record = JobRecord.From(entries, job.Name);
+        if (Schedule.Version is { } version && record.Versions.Contains(version))
+            return true;
+        if (record.IsSkipped)
+            throw new InvalidOperationException($"The job '{job.Name}' of election '{context.Election}' was {record.State!.State}{SkipAdvice}");
+        if (Schedule.Version is null && record.Runs is [.., { Outcome: JobRun.Done }])
+            return true;
+        _log.Report(
+            node.IsObserver ? $"this node is an observer, so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}"
+            : node.Leadership is { } held ? ActAsLeader(held, entries, record, cancellationToken)
+            : ActAsFollower(entries, record));
+        return false;
+    }
+
+    /// <summary>Returns the reason for waiting.</summary>
+    private string ActAsLeader(Leadership held, IReadOnlyDictionary<string, string> entries, JobRecord record, CancellationToken cancellationToken)
+    {
+        var failed = Array.Find(_required, name => JobRecord.From(entries, name).Runs.Any(run => run.Term == held.Token && run.Outcome == JobRun.Failed));
+        var blocksOtherWork = _handoverRequest is not null || jobs.Admission is { AdmitsAll: false };
+        if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted && node.HasOtherCandidate)
+        {
+            WithdrawRequest();
+            var backoff = new JobRetry { FirstPause = HandoverTime, LongestPause = HandoverTime * 30 }.PauseAfter(++_failedHandovers)!.Value;
+            _nextRequestAt = Clock.After(backoff);
+            _yielding = node.YieldLeadershipAsync(failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed", backoff, cancellationToken);
+        }
+
+        return failed is not null && failed != job.Name ? $"job '{failed}', which runs before it, failed" : Describe(record);
+    }
+
+    /// <summary>Returns the reason for waiting.</summary>
+    private string ActAsFollower(IReadOnlyDictionary<string, string> entries, JobRecord record)
+    {
+        if (node.Leader is not { } leader)
+            return "no node leads";
+        if (LeaderHasJob(leader, entries, record) is not { } leaderHasJob)
+            return Describe(record);
+        if (leaderHasJob || IsDueMuchLater(record))
+        {
+            WithdrawRequest();
+            return Describe(record);
+        }
+
+        if (Clock.GetTimestamp() < _nextRequestAt)
+            return $"{Describe(record)}; this node backs off before it requests the leadership again";
+        _handoverRequest ??= node.RequestHandover();
+        return $"the build of the leader, {leader.NodeId}, does not have this job or version, so this node has requested a handover";
+    }
+
+    /// <summary>Null while it is too early to know.</summary>
+    private bool? LeaderHasJob(Leader leader, IReadOnlyDictionary<string, string> entries, JobRecord record)
+    {
+        if (_leader.Term != leader.Term)
+            _leader = (leader.Term, Clock.GetTimestamp());
+        if (JobCatalog.From(entries) is { } catalog && catalog.Term == leader.Term)
+            return catalog.Contains(job.Name, Schedule.Version);
+        if (record.State?.State == "running" && record.State.LastTerm == leader.Term)
+            return true;
+        return Clock.GetElapsedTime(_leader.Since) < CatalogTimeout ? null : record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
+    }
+
+    /// <summary>Leading until then would keep the other builds' work from running for no purpose.</summary>
+    private bool IsDueMuchLater(JobRecord record) => NextRun(record) - jobs.Clock.GetUtcNow() > HandoverTime;
+
+    private DateTimeOffset? NextRun(JobRecord record) =>
+        Schedule.Version is not null || record.State?.State == "running" ? null
+        : record.State is { NextRun: { } planned } state && state.Schedule == Schedule.ToString() ? planned
+        : Schedule.Expression is null ? null
+        : Schedule.NextAfter(jobs.Clock.GetUtcNow());
+
+    private string Describe(JobRecord record) =>
+        IsDueMuchLater(record) ? $"{WaitLog.StatusOf(record.State)}; it is next due at {NextRun(record):u}" : WaitLog.StatusOf(record.State);
+
+    private void WithdrawRequest()
+    {
+        _handoverRequest?.Dispose();
+        _handoverRequest = null;
+    }
+}

@@ -1,0 +1,39 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Logs what a wait is waiting for: when the reason changes, and as a warning while the wait goes on.</summary>
+internal sealed class WaitLog(string job, string election, TimeProvider clock, ILogger logger)
+{
+    private static readonly TimeSpan FirstWarning = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
+    private readonly long _startedAt = clock.GetTimestamp();
+    private long _warnAt = clock.After(FirstWarning);
+    private string? _reason;
+
+    public void Report(string reason)
+    {
+        if (clock.GetTimestamp() >= _warnAt)
+        {
+            _warnAt = clock.After(WarningInterval);
+            JobLog.StillWaiting(logger, job, election, clock.GetElapsedTime(_startedAt).TotalSeconds, reason);
+        }
+        else if (reason != _reason)
+        {
+            JobLog.Waiting(logger, job, election, reason);
+        }
+
+        _reason = reason;
+    }
+
+    /// <summary>Describes a job that another node runs.</summary>
+    public static string StatusOf(JobState? state) => state switch
+    {
+        { State: "running" } => $"it is running on {state.LastNode}",
+        { State: "failed" } => $"it failed on {state.LastNode}: {state.LastError}",
+        _ => "it has not succeeded yet",
+    };
+}

@@ -1,0 +1,63 @@
+using AspireElection.Jobs;
+using AspireElection.Timing;
+
+namespace AspireElection.Migrations;
+
+/// <summary>What a leader does about migrations: it starts them if no caller has, resigns if they fail, and mirrors their success. A handover never waits for this.</summary>
+internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
+
+    private ElectionContext Context => node.Context;
+
+    public Task BeginAsync(Leadership held)
+    {
+        migrator.Start();
+        _ = FollowAsync(held);
+        return Task.CompletedTask;
+    }
+
+    private async Task FollowAsync(Leadership held)
+    {
+        try
+        {
+            while (!await migrator.Recorded.CompletesWithinAsync(CheckInterval, Context.Clock, held.Resigning))
+            {
+                held.Resigning.ThrowIfCancellationRequested();
+                if (migrator.HasFailed && node.HasOtherCandidate && await ShouldYieldAsync(held.Resigning))
+                {
+                    await YieldAsync();
+                    return;
+                }
+            }
+
+            await migrator.Succeeded.WaitAsync(held.Resigning);
+            await MirrorAsync(held, await migrator.Reader.ReadAsync(null, held.Resigning));
+        }
+        catch (OperationCanceledException)
+        {
+            // The term has ended.
+        }
+    }
+
+    /// <summary>On a first deployment all candidates have the same migrations, so a change of leader would not help.</summary>
+    private async Task<bool> ShouldYieldAsync(CancellationToken cancellationToken) =>
+        (await migrator.Reader.ReadAsync(null, cancellationToken)).Job.Versions is { Count: > 0 } versions && !versions.Contains(migrator.Version);
+
+    /// <summary>The migrator keeps retrying meanwhile.</summary>
+    private async Task YieldAsync()
+    {
+        using var recovered = new CancellationTokenSource();
+        await Task.WhenAny(node.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token), migrator.Recorded);
+        await recovered.CancelAsync();
+    }
+
+    /// <summary>Nodes of earlier releases read only the main ledger. Without the mirror they repeat the migrations, which is safe, so a failure is only logged.</summary>
+    private Task MirrorAsync(Leadership held, MigrationRecord record)
+    {
+        if (record.Job.State is not { } state || (record.Main.State is { State: "done" } mirrored && mirrored.DoneVersion == migrator.Version))
+            return Task.CompletedTask;
+        var notes = new JobNotes(MigrationJob.JobName, held, Context.Store, Context.Clock, Context.Times.RetryPeriod, Context.Logger);
+        return notes.TryWriteAsync(state with { State = "done", DoneVersion = migrator.Version, LastError = null, Progress = null, Interrupted = 0 });
+    }
+}

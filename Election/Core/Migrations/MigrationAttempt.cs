@@ -1,0 +1,64 @@
+using AspireElection.Jobs;
+using AspireElection.Timing;
+
+namespace AspireElection.Migrations;
+
+/// <summary>One attempt to migrate: acquires the migration lease, runs the steps, records the result and releases the lease.</summary>
+/// <param name="migrator">The owner of the job.</param>
+/// <param name="isShared">Whether a record shows a run by another node that makes this attempt unnecessary.</param>
+/// <param name="repeatsAll">Whether versioned steps that have succeeded run again.</param>
+/// <param name="log">Receives the reasons for waiting.</param>
+internal sealed class MigrationAttempt(Migrator migrator, Func<MigrationRecord, bool> isShared, bool repeatsAll, WaitLog log)
+{
+    private readonly TaskCompletionSource<string?> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _hasLease;
+
+    /// <returns>Null if the migrations have succeeded, otherwise the error.</returns>
+    public async Task<string?> RunAsync(MigrationElection election, CancellationToken stopping)
+    {
+        await using var candidate = election.NewCandidate();
+        candidate.AddWork(MigrateAsync);
+        await candidate.StartAsync(stopping);
+        var polls = migrator.NewPolls();
+        while (!await _result.Task.CompletesWithinAsync(polls.Next(), candidate.Context.Clock, stopping))
+        {
+            stopping.ThrowIfCancellationRequested();
+            if (Volatile.Read(ref _hasLease) == 1)
+            {
+                log.Report("this node is migrating");
+                continue;
+            }
+
+            if (isShared(await migrator.Reader.ReadAsync(log, stopping)))
+                return null;
+            if (!candidate.IsLeader)
+                log.Report(candidate.Leader is { } holder ? $"{holder.NodeId} holds the migration lease" : "this node is acquiring the migration lease");
+        }
+
+        return await _result.Task;
+    }
+
+    private async Task MigrateAsync(Leadership held)
+    {
+        // The candidate campaigns again if it loses the lease, but the next attempt belongs after a back-off.
+        if (Interlocked.Exchange(ref _hasLease, 1) == 1)
+            return;
+        const string Interrupted = "the migration lease was lost";
+        try
+        {
+            var record = await migrator.Reader.ReadAsync(null, held.Resigning);
+            if (isShared(record))
+            {
+                _result.SetResult(null);
+                return;
+            }
+
+            var end = await migrator.RunJobAsync(held, record, repeatsAll);
+            _result.SetResult(end.Outcome == JobRun.Done ? null : end.Text ?? Interrupted);
+        }
+        finally
+        {
+            _result.TrySetResult(Interrupted);
+        }
+    }
+}

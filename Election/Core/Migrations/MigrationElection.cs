@@ -1,0 +1,61 @@
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Migrations;
+
+/// <summary>The second election, in the same store, whose lease a process holds while it migrates.</summary>
+/// <param name="name">The name of this election.</param>
+/// <param name="node">The candidate in the main election.</param>
+/// <param name="options">The options of that candidate.</param>
+internal sealed class MigrationElection(string name, Candidate node, ElectionOptions options)
+{
+    private const string Suffix = ".migrations";
+    private const int LongestName = 128;
+    private const int HashBytes = 8;
+
+    public string Name => name;
+
+    /// <summary>Derives the name. If it would be too long, or the application has an election of that name, it gets a hash.</summary>
+    public static string NameOf(string election, Func<string, bool>? isTaken = null)
+    {
+        if (election.Length + Suffix.Length <= LongestName && isTaken?.Invoke(election + Suffix) != true)
+            return election + Suffix;
+        var ending = $"-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(election)), 0, HashBytes)}{Suffix}";
+        return election[..Math.Min(election.Length, LongestName - ending.Length)] + ending;
+    }
+
+    /// <summary>A candidate for one attempt. It has none of the application's callbacks, work or priority.</summary>
+    public Candidate NewCandidate()
+    {
+        var context = node.Context;
+        var own = new ElectionOptions
+        {
+            NodeId = node.Id.NodeId,
+            InstanceId = options.InstanceId,
+            LeaseDuration = context.Times.Lease,
+            RenewPeriod = context.Times.RenewPeriod,
+            Margin = context.Times.Margin,
+            RetryPeriod = context.Times.RetryPeriod,
+            DrainLimit = context.Times.DrainLimit,
+            NodeTimeout = options.NodeTimeout,
+            ReplacesDeadAtOnce = options.ReplacesDeadAtOnce,
+        };
+        return new Candidate(name, context.Store, own, new WarningsOnly(context.Logger), context.Clock, context.Threads, context.Random, CandidatePurpose.Migrations);
+    }
+
+    /// <summary>A second "became leader" in the log would read like a change of leader.</summary>
+    private sealed class WarningsOnly(ILogger logger) : ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => logger.BeginScope(state);
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning && logger.IsEnabled(logLevel);
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (IsEnabled(logLevel))
+                logger.Log(logLevel, eventId, state, exception, formatter);
+        }
+    }
+}

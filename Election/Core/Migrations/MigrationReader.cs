@@ -1,0 +1,62 @@
+using AspireElection.Jobs;
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+
+namespace AspireElection.Migrations;
+
+/// <summary>Reads the <see cref="MigrationRecord"/>, waiting for a store that is unavailable.</summary>
+/// <param name="context">The context of the main election.</param>
+/// <param name="migrationElection">The name of the migration election.</param>
+/// <param name="version">The version of this build's migrations.</param>
+/// <param name="database">Null if the store has no database that this node may create.</param>
+internal sealed class MigrationReader(ElectionContext context, string migrationElection, string version, IDatabaseStore? database)
+{
+    private readonly TaskCompletionSource _recorded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when this build's version is known to have succeeded.</summary>
+    public Task Recorded => _recorded.Task;
+
+    public void MarkRecorded() => _recorded.TrySetResult();
+
+    public async Task<MigrationRecord> ReadAsync(WaitLog? log, CancellationToken cancellationToken)
+    {
+        var backoff = new Backoff(TimeSpan.FromMilliseconds(100), context.Times.RetryPeriod, context.Random);
+        while (true)
+        {
+            try
+            {
+                var record = await ReadOrCreateAsync(cancellationToken);
+                if (record.Job.Versions.Contains(version))
+                    MarkRecorded();
+                return record;
+            }
+            catch (Exception exception)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                log?.Report($"the store is unavailable: {(exception is StoreUnavailableException ? exception.Message : exception.GetType().Name)}");
+            }
+
+            await Task.Delay(backoff.Next(), context.Clock, cancellationToken);
+        }
+    }
+
+    private async Task<MigrationRecord> ReadOrCreateAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadOnceAsync();
+        }
+        catch (StoreUnavailableException failure) when (database is not null)
+        {
+            if (await database.CreateIfMissingAsync(failure, cancellationToken) is not { } creation)
+                throw;
+            if (creation.ByThisNode)
+                JobLog.DatabaseCreated(context.Logger, context.Election, creation.Database);
+            return await ReadOnceAsync();
+        }
+
+        // The bound is for a store that ignores its token.
+        Task<MigrationRecord> ReadOnceAsync() =>
+            MigrationRecord.ReadAsync(context.Store, context.Election, migrationElection, cancellationToken).WaitAsync(context.Times.Lease + RequestBound.Longest, context.Clock, cancellationToken);
+    }
+}

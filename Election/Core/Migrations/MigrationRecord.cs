@@ -1,0 +1,58 @@
+using AspireElection.Jobs;
+
+namespace AspireElection.Migrations;
+
+/// <summary>
+/// What is recorded about an election's migrations. Runs are recorded in the migration election's ledger, because their term would fence the leader out of the main one.
+/// The main ledger has the runs of earlier releases, and the successes that a leader mirrors for them.
+/// </summary>
+/// <param name="Main">The job in the main ledger.</param>
+/// <param name="Own">The job in the migration election's ledger.</param>
+/// <param name="Steps">The versioned steps that succeeded.</param>
+internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyList<string> Steps)
+{
+    public const string StepsKey = Key + "/steps";
+
+    private const string Key = JobState.KeyPrefix + MigrationJob.JobName;
+
+    /// <summary>The newer of both records, with the versions of both.</summary>
+    public JobRecord Job { get; } = (Own.State is null || Main.State?.LastRun > Own.State.LastRun ? Main : Own) with
+    {
+        Versions = JobRecord.Recent([.. Main.Versions, .. Own.Versions]),
+    };
+
+    /// <summary>The term of the last run that began under the migration lease, or 0.</summary>
+    public long LastTerm => Own.State?.LastTerm ?? 0;
+
+    /// <summary>Whether a run of the version that began after the given term has succeeded.</summary>
+    public bool HasSucceededSince(long term, string version) => Own.Runs.Any(run =>
+        run.Term > term && run.Outcome == JobRun.Done && run.Version == version && (LastTerm != run.Term || Own.State?.State != "running"));
+
+    public static async Task<MigrationRecord> ReadAsync(ILedger ledger, string election, string migrationElection, CancellationToken cancellationToken)
+    {
+        var main = await ledger.ReadAsync(election, Key, cancellationToken);
+        return From(main, await ledger.ReadAsync(migrationElection, Key, cancellationToken));
+    }
+
+    /// <summary>Completes the entries of the main ledger for <see cref="JobState.ReadAllAsync"/>.</summary>
+    public static async Task<JobRecord> ReadForDisplayAsync(ILedger ledger, string election, IReadOnlyDictionary<string, string> entries, CancellationToken cancellationToken)
+    {
+        var main = JobRecord.From(entries, MigrationJob.JobName);
+        var isListed = JobCatalog.From(entries)?.Jobs.ContainsKey(MigrationJob.JobName) == true;
+        // A read makes quorum peers create a Raft group, so it needs evidence that the election has migrations.
+        if (ledger is ILeaseStore { Kind: "quorum" } && (main.IsSkipped || !isListed))
+            return main;
+        try
+        {
+            return From(entries, await ledger.ReadAsync(MigrationElection.NameOf(election), Key, cancellationToken)).Job;
+        }
+        catch (StoreUnavailableException) when (main.IsSkipped || !isListed)
+        {
+            // The store's permissions need not cover a migration election that the application does not use.
+            return main;
+        }
+    }
+
+    private static MigrationRecord From(IReadOnlyDictionary<string, string> main, IReadOnlyDictionary<string, string> own) =>
+        new(JobRecord.From(main, MigrationJob.JobName), JobRecord.From(own, MigrationJob.JobName), JobRecord.ParseVersions(own.GetValueOrDefault(StepsKey)));
+}

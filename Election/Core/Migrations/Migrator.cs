@@ -1,0 +1,215 @@
+using AspireElection.Jobs;
+using AspireElection.Stores;
+using AspireElection.Timing;
+
+namespace AspireElection.Migrations;
+
+/// <summary>Migrates once per process, under the migration lease, and retries until that has succeeded or the candidate stops.</summary>
+#pragma warning disable CA1001 // The token source has no timer, and late callers still read its token.
+internal sealed class Migrator
+#pragma warning restore CA1001
+{
+    private static readonly JobRetry Retry = new() { LongestPause = TimeSpan.FromSeconds(30) };
+
+    private readonly Candidate _node;
+    private readonly ElectionContext _context;
+    private readonly MigrationJob _job;
+    private readonly MigrationElection _election;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource _succeeded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _gate = new();
+    private TaskCompletionSource _runAgain = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task? _loop;
+    private IDisposable? _suspension;
+    private int _waiters;
+    private volatile bool _hasFailed;
+
+    /// <param name="node">The candidate in the main election.</param>
+    /// <param name="job">The steps.</param>
+    /// <param name="election">Provides the migration lease.</param>
+    /// <param name="database">The store, if its database may be missing on a first start.</param>
+    public Migrator(Candidate node, MigrationJob job, MigrationElection election, IDatabaseStore? database)
+    {
+        (_node, _context, _job, _election) = (node, node.Context, job, election);
+        Job = new JobRun(job, _context.Store, _context.Telemetry, _context.Clock, _context.Threads, _context.Logger);
+        Reader = new MigrationReader(_context, election.Name, job.Version, node.IsObserver ? null : database);
+        Recorded.ContinueWith(_ => CountWaiters(0), TaskScheduler.Default);
+    }
+
+    public JobRun Job { get; }
+
+    public MigrationReader Reader { get; }
+
+    public string Version => _job.Version;
+
+    /// <summary>Completes when this build's version has succeeded on any node, at any time. The leader's other work waits for it.</summary>
+    public Task Recorded => Reader.Recorded;
+
+    /// <summary>Completes when this process knows the database to be up to date.</summary>
+    public Task Succeeded => _succeeded.Task;
+
+    /// <summary>Whether an attempt of this process has failed.</summary>
+    public bool HasFailed => _hasFailed;
+
+    /// <summary>Reads the record ahead of a failover. This also creates the store's database on a first start, without which no leader could be elected.</summary>
+    public void Prepare() => _ = Apart.Start(() => _context.Threads.Start(() => Reader.ReadAsync(null, _stopping.Token)));
+
+    /// <summary>Begins to migrate, unless that has begun.</summary>
+    public void Start()
+    {
+        lock (_gate)
+        {
+            if (!_stopping.IsCancellationRequested)
+                _loop ??= Apart.Start(() => _context.Threads.Start(RunAsync));
+        }
+    }
+
+    /// <summary>
+    /// Migrates for a caller that waits. The node does not campaign meanwhile, nor after a cancelled wait unless its version has succeeded before,
+    /// because it could not work as leader.
+    /// </summary>
+    /// <param name="mustCheckDatabase">False if a recorded success is enough.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the migrations.</param>
+    public async Task WaitAsync(bool mustCheckDatabase, CancellationToken cancellationToken)
+    {
+        if (Succeeded.IsCompletedSuccessfully || (!mustCheckDatabase && Recorded.IsCompleted))
+            return;
+        CountWaiters(1);
+        try
+        {
+            Start();
+            await Succeeded.WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            CountWaiters(-1);
+        }
+    }
+
+    /// <summary>Runs all steps now, or after the current attempt.</summary>
+    public void RunAgain()
+    {
+        Volatile.Read(ref _runAgain).TrySetResult();
+        Start();
+    }
+
+    /// <summary>Cancels the current attempt and releases the lease.</summary>
+    public async Task StopAsync()
+    {
+        await _stopping.CancelAsync();
+        Task? loop;
+        lock (_gate)
+            loop = _loop;
+        await Task.WhenAny(loop ?? Task.CompletedTask);
+        _succeeded.TrySetCanceled(_stopping.Token);
+    }
+
+    /// <summary>The intervals between reads while another node migrates: short at first, because most runs have nothing to do.</summary>
+    public Backoff NewPolls() => new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
+
+    /// <summary>Runs the steps and records the run, under the migration lease.</summary>
+    public Task<JobEnd> RunJobAsync(Leadership held, MigrationRecord record, bool repeatsAll)
+    {
+        _job.NextRun = (record, repeatsAll);
+        var notes = new JobNotes(Job.Name, held, _context.Store, _context.Clock, _context.Times.RetryPeriod, _context.Logger);
+        return new JobPlan(Job, notes, held, record.Job, _context.Clock).RunAsync(held.Resigning);
+    }
+
+    private void CountWaiters(int change)
+    {
+        lock (_gate)
+        {
+            _waiters += change;
+            if (_waiters > 0)
+            {
+                _suspension ??= _node.SuspendCampaign();
+            }
+            else if (Recorded.IsCompleted)
+            {
+                _suspension?.Dispose();
+                _suspension = null;
+            }
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                await (_node.IsObserver ? ObserveAsync(_stopping.Token) : MigrateAsync(_stopping.Token));
+                Reader.MarkRecorded();
+                _succeeded.TrySetResult();
+                await _runAgain.Task.WaitAsync(_stopping.Token);
+            }
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            // No caller may wait for a loop that has ended.
+            _succeeded.TrySetException(exception);
+        }
+    }
+
+    private async Task MigrateAsync(CancellationToken stopping)
+    {
+        var log = NewLog();
+        var record = await Reader.ReadAsync(log, stopping);
+        if (!_runAgain.Task.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
+            return;
+        // A run that began earlier proves nothing: the database may have been replaced since.
+        var baseline = record.LastTerm;
+        var repeatsAll = false;
+        for (var failures = 1; ; failures++)
+        {
+            if (_runAgain.Task.IsCompleted)
+            {
+                repeatsAll = true;
+                Volatile.Write(ref _runAgain, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            }
+
+            if (await new MigrationAttempt(this, IsShared, repeatsAll, log).RunAsync(_election, stopping) is not { } error)
+                return;
+            _hasFailed = true;
+            var retryAt = _context.Clock.After(Retry.PauseAfter(failures)!.Value);
+            while (_context.Clock.GetTimestamp() < retryAt && !await _runAgain.Task.CompletesWithinAsync(Retry.FirstPause, _context.Clock, stopping))
+            {
+                stopping.ThrowIfCancellationRequested();
+                log.Report($"the last attempt failed and will be retried: {error}");
+                if (IsShared(await Reader.ReadAsync(null, stopping)))
+                    return;
+            }
+        }
+
+        bool IsShared(MigrationRecord latest) => !repeatsAll && latest.HasSucceededSince(baseline, Version);
+    }
+
+    /// <summary>
+    /// With nothing pending, a node neither needs the lease nor waits for another build's migration. It runs nevertheless after a failed or interrupted run,
+    /// so that a rollback clears that state.
+    /// </summary>
+    private async Task<bool> NeedsNoRunAsync(MigrationRecord record, WaitLog log, CancellationToken stopping)
+    {
+        if (!Recorded.IsCompleted || record.Job.State?.State is not ("done" or "running"))
+            return false;
+        var check = _job.IsUpToDateAsync(record, stopping);
+        while (!await check.CompletesWithinAsync(Retry.FirstPause, _context.Clock, stopping) && !stopping.IsCancellationRequested)
+            log.Report("the database has not responded yet");
+        return await check.WaitAsync(stopping) == true;
+    }
+
+    private async Task ObserveAsync(CancellationToken stopping)
+    {
+        var (log, polls) = (NewLog(), NewPolls());
+        while (true)
+        {
+            var record = await Reader.ReadAsync(log, stopping);
+            if (Recorded.IsCompleted && await _job.IsUpToDateAsync(record, stopping) != false)
+                return;
+            log.Report($"this node is an observer and never migrates, so another node of the same build must; {WaitLog.StatusOf(record.Job.State)}");
+            await Task.Delay(polls.Next(), _context.Clock, stopping);
+        }
+    }
+
+    private WaitLog NewLog() => new(Job.Name, _context.Election, _context.Clock, _context.Logger);
+}

@@ -1,0 +1,40 @@
+using AspireElection.Stores.Postgres;
+using Npgsql;
+
+namespace AspireElection.Jobs;
+
+/// <summary>The table <c>applied_migrations</c>, which decides what is pending.</summary>
+internal static class AppliedMigrations
+{
+    private const string Create = """
+        CREATE TABLE IF NOT EXISTS applied_migrations (
+            file text PRIMARY KEY, checksum text NOT NULL, term bigint NOT NULL, node_id text NOT NULL,
+            applied timestamptz NOT NULL DEFAULT now())
+        """;
+
+    private const string Insert = "INSERT INTO applied_migrations (file, checksum, term, node_id) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING RETURNING true";
+
+    /// <summary>The checksum of each applied file, by name.</summary>
+    public static async Task<Dictionary<string, string>> ReadAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
+    {
+        await using var connection = await database.OpenConnectionAsync(cancellationToken);
+        return await ExistsAsync(connection, cancellationToken)
+            ? (await connection.QueryAsync([new("SELECT file, checksum FROM applied_migrations")], row => (row.GetString(0), row.GetString(1)), cancellationToken)).ToDictionary()
+            : [];
+    }
+
+    /// <summary>Adds a row within the connection's transaction. If another transaction is adding the same name, this waits for its outcome.</summary>
+    /// <returns>False if the name is already recorded.</returns>
+    public static async Task<bool> TryAddAsync(NpgsqlConnection connection, string name, string checksum, Term term, CancellationToken cancellationToken)
+    {
+        if (!await ExistsAsync(connection, cancellationToken))
+            await connection.RunAsync([new(Create)], cancellationToken);
+        return await connection.RunAsync([Sql.Of(Insert, name, checksum, term.Token, term.Candidate.NodeId)], cancellationToken) is true;
+    }
+
+    public static Task RemoveAllAsync(NpgsqlConnection connection, string prefix, CancellationToken cancellationToken) =>
+        connection.RunAsync([Sql.Of("DELETE FROM applied_migrations WHERE starts_with(file, $1)", prefix)], cancellationToken);
+
+    private static async Task<bool> ExistsAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        await connection.RunAsync([new("SELECT to_regclass('applied_migrations') IS NOT NULL")], cancellationToken) is true;
+}

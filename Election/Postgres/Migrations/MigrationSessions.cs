@@ -1,0 +1,43 @@
+using System.Security.Cryptography;
+using System.Text;
+using AspireElection.Stores.Postgres;
+using Npgsql;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Labels the sessions that apply files with their term. A node that is frozen or cut off cannot cancel its statement, which would keep its locks,
+/// so the next holder of the lease ends that session.
+/// </summary>
+internal static class MigrationSessions
+{
+    // CASE keeps the planner from terminating a session before it has checked the label.
+    private const string Terminate = """
+        SELECT CASE WHEN application_name !~ ('^' || $1 || '[0-9]{1,18}$') THEN false
+            WHEN substr(application_name, length($1) + 1)::bigint < $2 THEN pg_terminate_backend(pid) END
+        FROM pg_stat_activity WHERE datname = current_database() AND usename = session_user
+        """;
+
+    /// <param name="connection">The session.</param>
+    /// <param name="term">The term of the migration lease.</param>
+    /// <param name="isLocal">Whether the label ends with the transaction.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public static Task LabelAsync(NpgsqlConnection connection, Term term, bool isLocal, CancellationToken cancellationToken) =>
+        connection.RunAsync([Sql.Of("SELECT set_config('application_name', $1 || $2, $3)", PrefixOf(term), term.Token, isLocal)], cancellationToken);
+
+    public static async Task TerminateOlderAsync(NpgsqlDataSource database, Term term, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var connection = await database.OpenConnectionAsync(cancellationToken);
+            await connection.RunAsync([Sql.Of(Terminate, PrefixOf(term), term.Token)], cancellationToken);
+        }
+        catch (PostgresException refused) when (refused.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            // The fence still makes this run wait for the older one.
+        }
+    }
+
+    /// <summary>The election's name is hashed, because the server keeps only 63 bytes of a label.</summary>
+    private static string PrefixOf(Term term) => $"AspireElection migration {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(term.Election)), 0, 6)} ";
+}

@@ -1,0 +1,129 @@
+using System.Text.RegularExpressions;
+using AspireElection.Fencing;
+using AspireElection.Stores.Postgres;
+using AspireElection.Timing;
+using Npgsql;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Applies a file that has the <see cref="SqlScript.Marker"/>. It cannot be atomic, so each step, which is a statement or the file's own transaction, is recorded
+/// when it has succeeded, and a retry continues after it.
+/// </summary>
+internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDataSource database, Term term, TimeSpan lease)
+{
+    // Waiting for the lock would hold a snapshot, for which CREATE INDEX CONCURRENTLY in the other session waits in turn.
+    private const string Lock = """
+        SELECT pg_try_advisory_lock(hashtextextended('AspireElection migration ' || $1, 0)),
+            CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', false) END
+        """;
+
+    private const string Timeouts =
+        "SELECT pg_catalog.set_config('idle_session_timeout', $1, false), pg_catalog.set_config('idle_in_transaction_session_timeout', $1, false)";
+
+    private const string FindInvalidIndex = """
+        SELECT indexrelid::regclass::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+        WHERE NOT indisvalid AND c.relname = (parse_ident($1))[1]::name AND indrelid = to_regclass($2)
+        """;
+
+    private string File => script.Migration.File;
+
+    private string StepPrefix => $"{File} (step ";
+
+    public async Task ApplyAsync(CancellationToken cancellationToken)
+    {
+        await using var connection = await database.OpenConnectionAsync(cancellationToken);
+        try
+        {
+            await LimitSilenceAsync(connection, cancellationToken);
+            await MigrationSessions.LabelAsync(connection, term, isLocal: false, cancellationToken);
+            if (await connection.RunAsync([Sql.Of(Lock, File)], cancellationToken) is not true)
+                throw new InvalidOperationException($"{File}: an earlier attempt is still running in the database. The file is retried when that has ended; no action is needed.");
+            var applied = await AppliedMigrations.ReadAsync(database, cancellationToken);
+            if (!applied.ContainsKey(File))
+                await RunStepsAsync(connection, applied, cancellationToken);
+        }
+        finally
+        {
+            // The connection is then closed when it returns to the pool, which discards its lock and its settings.
+            database.Clear();
+        }
+    }
+
+    private async Task RunStepsAsync(NpgsqlConnection connection, Dictionary<string, string> applied, CancellationToken cancellationToken)
+    {
+        var session = new ScriptSession(connection, lease);
+        Dictionary<string, int> occurrences = [];
+        // A stale term is refused here, and again when each step is recorded.
+        await FencedAsync(_ => Task.CompletedTask, cancellationToken);
+        foreach (var step in Steps())
+        {
+            // Steps are named by their text, so that fixing or inserting one does not repeat the others.
+            var checksum = new SqlMigration(File, string.Join(';', step.Select(statement => statement.Text + statement.CopyData))).Checksum;
+            var name = FormattableString.Invariant($"{StepPrefix}{checksum[..12]}-{occurrences[checksum] = occurrences.GetValueOrDefault(checksum) + 1})");
+            if (applied.ContainsKey(name) && !ChangesSettings(step[0]))
+                continue;
+            await DropInvalidIndexAsync(connection, session, step[0], cancellationToken);
+            foreach (var statement in step)
+                await session.RunAloneAsync(statement, cancellationToken);
+            // The step has taken effect, so it is recorded even during a shutdown.
+            using var limit = new CancellationTokenSource(lease, BootClock.Instance);
+            await FencedAsync(fenced => AppliedMigrations.TryAddAsync(fenced, name, checksum, term, limit.Token), limit.Token);
+            await LimitSilenceAsync(connection, cancellationToken);
+        }
+
+        await FencedAsync(
+            async fenced =>
+            {
+                await AppliedMigrations.TryAddAsync(fenced, File, script.Migration.Checksum, term, cancellationToken);
+                await AppliedMigrations.RemoveAllAsync(fenced, StepPrefix, cancellationToken);
+            },
+            cancellationToken);
+    }
+
+    private static bool ChangesSettings(SqlStatement statement) => statement.Is("SET") || statement.Is("RESET") || SetConfig().IsMatch(statement.Text);
+
+    /// <summary>A failed concurrent build leaves an invalid index, which IF NOT EXISTS would accept as a success.</summary>
+    private static async Task DropInvalidIndexAsync(NpgsqlConnection connection, ScriptSession session, SqlStatement statement, CancellationToken cancellationToken)
+    {
+        if (ConcurrentIndex().Match(statement.Text) is { Success: true, Groups: var names }
+            && await connection.RunAsync([Sql.Of(FindInvalidIndex, names["index"].Value, names["table"].Value)], cancellationToken) is string invalid)
+            await session.SendAsync([new($"DROP INDEX CONCURRENTLY {invalid}")], cancellationToken);
+    }
+
+    private IEnumerable<List<SqlStatement>> Steps()
+    {
+        List<SqlStatement> step = [];
+        foreach (var statement in script.Statements)
+        {
+            step.Add(statement);
+            if (step[0].BeginsTransaction && (!statement.CommitsTransaction || statement.Has("AND CHAIN")))
+                continue;
+            yield return step;
+            step = [];
+        }
+
+        if (step.Count > 0)
+            yield return [.. step, new SqlStatement("COMMIT", "COMMIT ", step[^1].Line)];
+    }
+
+    /// <summary>The server ends the session of a frozen process, and with it the lock.</summary>
+    private async Task LimitSilenceAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        await connection.RunAsync([Sql.Of(Timeouts, Sql.Milliseconds(lease * 3))], cancellationToken);
+
+    /// <summary>Uses a second connection, which the file's settings do not affect.</summary>
+    private async Task FencedAsync(Func<NpgsqlConnection, Task> write, CancellationToken cancellationToken)
+    {
+        await using var fenced = await PostgresFencedTransaction.BeginAsync(database, term, lease, cancellationToken);
+        await write(fenced.Connection);
+        await fenced.CommitAsync(cancellationToken);
+    }
+
+    [GeneratedRegex(@"\ASELECT\s+(pg_catalog\.)?set_config\s*\(", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex SetConfig();
+
+    [GeneratedRegex(
+        """\ACREATE\s+(UNIQUE\s+)?INDEX\s+CONCURRENTLY\s+(IF\s+NOT\s+EXISTS\s+)?(?<index>"[^"]+"|[\w$]+)\s+ON\s+(ONLY\s+)?(?<table>("[^"]+"|[\w$.])+)""",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex ConcurrentIndex();
+}

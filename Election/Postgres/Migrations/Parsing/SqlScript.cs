@@ -1,0 +1,59 @@
+using System.Text.RegularExpressions;
+
+namespace AspireElection.Jobs;
+
+/// <summary>A SQL file that has been checked and is ready to apply.</summary>
+/// <param name="Migration">The file.</param>
+/// <param name="Statements">The statements to send.</param>
+/// <param name="IsTransactional">False if the file has the <see cref="Marker"/>.</param>
+internal sealed partial record SqlScript(SqlMigration Migration, IReadOnlyList<SqlStatement> Statements, bool IsTransactional)
+{
+    public const string Marker = "-- aspire-election:no-transaction";
+
+    public const string MarkerAdvice = $"To run the file outside a transaction, make '{Marker}' its first line";
+
+    /// <exception cref="InvalidOperationException">The file cannot be applied as it was meant. The message names it.</exception>
+    public static SqlScript Parse(SqlMigration migration)
+    {
+        try
+        {
+            if (migration.HasInvalidBytes || migration.Sql.Contains('\0', StringComparison.Ordinal))
+                throw new FormatException("it is not valid UTF-8. Save it as UTF-8");
+            var isTransactional = !LeadingMarker().IsMatch(migration.Sql);
+            var statements = SqlSplitter.Split(migration.Sql).FindAll(statement => !IsIgnored(statement));
+            if (statements.Find(statement => ProblemOf(statement, isTransactional) is not null) is { } refused)
+                throw new FormatException($"line {refused.Line}: {ProblemOf(refused, isTransactional)}");
+            // The whole file is one transaction, which its own COMMIT would end.
+            if (isTransactional)
+                statements.RemoveAll(statement => statement.BeginsTransaction || statement.CommitsTransaction);
+            return new SqlScript(migration, statements, isTransactional);
+        }
+        catch (FormatException invalid)
+        {
+            throw new InvalidOperationException($"{migration.File}: {invalid.Message}. No file was applied.", invalid);
+        }
+    }
+
+    /// <summary>pg_dump writes these. The text is already decoded and is sent as UTF-8, and <c>\restrict</c> only concerns psql.</summary>
+    private static bool IsIgnored(SqlStatement statement) =>
+        statement.Is("SET CLIENT_ENCODING") || statement.Is("SET NAMES")
+        || statement.Text.StartsWith(@"\restrict ", StringComparison.Ordinal) || statement.Text.StartsWith(@"\unrestrict ", StringComparison.Ordinal);
+
+    private static string? ProblemOf(SqlStatement statement, bool isTransactional) =>
+        statement.Text.StartsWith('\\') ? "psql commands are not supported. Remove the line"
+        : (statement.Is("ROLLBACK") && !statement.Has("TO")) || statement.Is("ABORT") || statement.Is("PREPARE TRANSACTION") || statement.Is("COMMIT PREPARED")
+            ? "a file is committed as a whole, so it cannot roll back or prepare a transaction. Remove the statement"
+        : !isTransactional ? null
+        : statement.BeginsTransaction && (statement.Has("SERIALIZABLE") || statement.Has("REPEATABLE") || statement.Has("ONLY"))
+            ? $"a file runs in one transaction of the default mode. {MarkerAdvice}"
+        : IsNonTransactional(statement) ? $"this statement cannot run inside a transaction. {MarkerAdvice}"
+        : null;
+
+    private static bool IsNonTransactional(SqlStatement statement) =>
+        (statement.Has("CONCURRENTLY") && (statement.Has("INDEX CONCURRENTLY") || statement.Is("REINDEX") || statement.Has("DETACH PARTITION")))
+        || statement.Is("VACUUM") || statement.Is("ALTER SYSTEM") || statement.Is("CREATE DATABASE") || statement.Is("DROP DATABASE");
+
+    /// <summary>The marker counts among the comment lines at the top of the file.</summary>
+    [GeneratedRegex(@"\A\uFEFF?\s*(--[^\n]*\n\s*)*--[ \t]*aspire-election:[ \t]*no-transaction\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex LeadingMarker();
+}

@@ -1,0 +1,173 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Splits a script into statements by PostgreSQL's lexical rules, in one pass. A psql command is a statement that begins with a backslash.</summary>
+internal sealed partial class SqlSplitter
+{
+    private const int KeywordsKept = 200;
+
+    private readonly string _sql;
+    private readonly List<SqlStatement> _statements = [];
+    private readonly StringBuilder _keywords = new();
+    private int _position;
+    private int _start = -1;
+    private int _parentheses;
+    private int _blocks;
+    private string _previousWord = "";
+    private (int Position, int Line) _counted = (0, 1);
+
+    private SqlSplitter(string sql) => _sql = sql;
+
+    private ReadOnlySpan<char> Rest => _sql.AsSpan(_position);
+
+    /// <exception cref="FormatException">A quotation, a comment or the data of a <c>COPY</c> is not closed.</exception>
+    public static List<SqlStatement> Split(string sql)
+    {
+        var splitter = new SqlSplitter(sql);
+        while (splitter._position < sql.Length)
+            splitter.ReadToken();
+        splitter.EndStatement(sql.Length);
+        return splitter._statements;
+    }
+
+    private static bool IsWordStart(char c) => char.IsAsciiLetter(c) || c is '_' or > '\x7f';
+
+    private void ReadToken()
+    {
+        var next = _sql[_position];
+        // A byte order mark remains in the middle of concatenated files.
+        if (next is ' ' or '\t' or '\n' or '\r' or '\f' or '\v' || (next == '\uFEFF' && _start < 0))
+            _position++;
+        else if (Rest.StartsWith("--"))
+            SkipLine();
+        else if (Rest.StartsWith("/*"))
+            SkipComment();
+        else if (next == ';' && _parentheses == 0 && _blocks == 0)
+            EndStatement(_position++);
+        else
+            ReadContent(next);
+    }
+
+    private void ReadContent(char next)
+    {
+        if (_start < 0)
+            _start = _position;
+        if (!IsWordStart(next))
+            _previousWord = "";
+        if (next == '\\' && _start == _position)
+        {
+            SkipLine();
+            EndStatement(_position);
+        }
+        else if (next is '\'' or '"')
+        {
+            SkipQuoted(next, hasEscapes: false);
+        }
+        else if (next == '$' && DollarQuote().Match(_sql, _position) is { Success: true } tag)
+        {
+            var end = _sql.IndexOf(tag.Value, _position + tag.Length, StringComparison.Ordinal);
+            _position = end >= 0 ? end + tag.Length : throw Unclosed("quotation", _position);
+        }
+        else if (IsWordStart(next))
+        {
+            ReadWord();
+        }
+        else
+        {
+            _parentheses = Math.Max(0, _parentheses + next switch { '(' => 1, ')' => -1, _ => 0 });
+            _position++;
+        }
+    }
+
+    private void ReadWord()
+    {
+        var start = _position;
+        while (_position < _sql.Length && (IsWordStart(_sql[_position]) || char.IsAsciiDigit(_sql[_position]) || _sql[_position] == '$'))
+            _position++;
+        var word = _sql[start.._position].ToUpperInvariant();
+        if (word == "E" && Rest.StartsWith("'"))
+        {
+            SkipQuoted('\'', hasEscapes: true);
+            return;
+        }
+
+        // After a dot, and after AS, a keyword is a name.
+        if (_parentheses > 0 || (start > 0 && _sql[start - 1] == '.'))
+            return;
+        if ((word == "ATOMIC" && _previousWord == "BEGIN") || (_blocks > 0 && word == "CASE" && _previousWord != "AS"))
+            _blocks++;
+        else if (_blocks > 0 && word == "END" && _previousWord != "AS")
+            _blocks--;
+        if (_keywords.Length < KeywordsKept)
+            _keywords.Append(word).Append(' ');
+        _previousWord = word;
+    }
+
+    private void SkipLine() => _position = Rest.IndexOfAny('\r', '\n') is >= 0 and var end ? _position + end : _sql.Length;
+
+    private void SkipComment()
+    {
+        var (start, depth) = (_position, 0);
+        do
+        {
+            if (_position >= _sql.Length)
+                throw Unclosed("comment", start);
+            var change = Rest.StartsWith("/*") ? 1 : Rest.StartsWith("*/") ? -1 : 0;
+            depth += change;
+            _position += change == 0 ? 1 : 2;
+        }
+        while (depth > 0);
+    }
+
+    private void SkipQuoted(char quote, bool hasEscapes)
+    {
+        var start = _position++;
+        while (_position < _sql.Length)
+        {
+            var next = _sql[_position++];
+            if ((next == '\\' && hasEscapes) || (next == quote && Rest.StartsWith(quote)))
+                _position++;
+            else if (next == quote)
+                return;
+        }
+
+        throw Unclosed("quotation", start);
+    }
+
+    private void EndStatement(int end)
+    {
+        if (_start >= 0)
+        {
+            var statement = new SqlStatement(_sql[_start..end], _keywords.ToString(), LineOf(_start));
+            _statements.Add(statement.Is("COPY") && statement.Has("FROM STDIN") ? statement with { CopyData = ReadCopyData() } : statement);
+        }
+
+        (_start, _previousWord) = (-1, "");
+        _keywords.Clear();
+    }
+
+    private string ReadCopyData()
+    {
+        var rows = CopyRows().Match(_sql, _position);
+        if (!rows.Success)
+            throw Unclosed(@"COPY data, which must end with a line \.,", _start);
+        _position = rows.Index + rows.Length;
+        return rows.Groups[1].Value;
+    }
+
+    private int LineOf(int position)
+    {
+        _counted = (position, _counted.Line + _sql.AsSpan(_counted.Position..position).Count('\n'));
+        return _counted.Line;
+    }
+
+    private FormatException Unclosed(string what, int start) => new($"line {LineOf(start)}: the {what} is not closed");
+
+    [GeneratedRegex(@"\G\$([A-Za-z_\u0080-\uFFFF][A-Za-z0-9_\u0080-\uFFFF]*)?\$")]
+    private static partial Regex DollarQuote();
+
+    [GeneratedRegex(@"\G[^\n]*\n(.*?)^\\\.\r?$", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex CopyRows();
+}

@@ -1,0 +1,62 @@
+using AspireElection.Stores.Postgres;
+using Npgsql;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Sends the statements of a file over one connection.</summary>
+/// <param name="connection">An open connection.</param>
+/// <param name="lease">How long the server tolerates silence inside a transaction.</param>
+internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan lease)
+{
+    private const int BatchSize = 500;
+
+    /// <summary>Runs the statements inside the connection's transaction, in as few round trips as possible.</summary>
+    public async Task RunInTransactionAsync(IEnumerable<SqlStatement> statements, CancellationToken cancellationToken)
+    {
+        List<NpgsqlBatchCommand> batch = [];
+        foreach (var statement in statements)
+        {
+            if (statement.CopyData is null)
+                batch.Add(statement.ToCommand());
+            if (statement.CopyData is not null || batch.Count == BatchSize)
+                await FlushAsync();
+            if (statement.CopyData is not null)
+                await CopyAsync(statement, cancellationToken);
+        }
+
+        // Settings must not outlive the file: a pooler would pass them on to another client.
+        batch.AddRange([new("RESET SESSION AUTHORIZATION"), new("RESET ROLE"), new("RESET ALL")]);
+        await FlushAsync();
+
+        async Task FlushAsync()
+        {
+            // pg_dump output disables this timeout, without which a frozen process would hold its locks forever.
+            batch.Add(Sql.Of("SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', $1, true)", Sql.Milliseconds(lease)));
+            await SendAsync([.. batch], cancellationToken);
+            batch.Clear();
+        }
+    }
+
+    /// <summary>Runs one statement by itself, so that the server does not wrap it in a transaction block.</summary>
+    public Task RunAloneAsync(SqlStatement statement, CancellationToken cancellationToken) =>
+        statement.CopyData is null ? SendAsync([statement.ToCommand()], cancellationToken) : CopyAsync(statement, cancellationToken);
+
+    /// <summary>Sends commands without a timeout: a migration may take as long as its lease is renewed.</summary>
+    public async Task SendAsync(NpgsqlBatchCommand[] commands, CancellationToken cancellationToken)
+    {
+        await using var batch = connection.Batch(commands);
+        batch.Timeout = 0;
+        await batch.ExecuteNonQueryAsync(cancellationToken);
+    }
+
+    private async Task CopyAsync(SqlStatement statement, CancellationToken cancellationToken)
+    {
+        // Npgsql 10 changed this method's return type, so a direct call would bind to only one of the supported versions.
+        var begin = typeof(NpgsqlConnection).GetMethod(nameof(NpgsqlConnection.BeginTextImportAsync), [typeof(string), typeof(CancellationToken)])!;
+        var started = begin.CreateDelegate<Func<string, CancellationToken, Task>>(connection)(statement.Text, cancellationToken);
+        await started;
+        await using var rows = (TextWriter)begin.ReturnType.GetProperty(nameof(Task<>.Result))!.GetValue(started)!;
+        // Disposing completes the COPY, so the rows must not be cut short.
+        await rows.WriteAsync(statement.CopyData.AsMemory(), CancellationToken.None);
+    }
+}

@@ -1,0 +1,121 @@
+using AspireElection.Fencing;
+using AspireElection.Migrations;
+using AspireElection.Stores.Postgres;
+using AspireElection.Telemetry;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Applies the SQL files that a database lacks, each in one fenced transaction.</summary>
+/// <param name="election">The name of the election, for the log.</param>
+/// <param name="findDatabase">Null if the host has no database.</param>
+/// <param name="files">In the order in which they are applied.</param>
+/// <param name="lease">The election's lease duration.</param>
+/// <param name="logger">The election's logger.</param>
+internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? findDatabase, IReadOnlyList<SqlMigration> files, TimeSpan lease, ILogger logger) : IMigrationStep
+{
+    private const string UnsafeNewEnumValue = "55P04";
+
+    public string Version { get; } = SqlMigration.VersionOf(files);
+
+    public string? VersionedName => null;
+
+    public string? SkipReason => findDatabase is null ? "no database" : null;
+
+    private IReadOnlyList<SqlMigration> Files => files;
+
+    private NpgsqlDataSource Database =>
+        findDatabase?.Invoke() ?? throw new InvalidOperationException($"The SQL migrations have no database. Register an {nameof(NpgsqlDataSource)} with the host.");
+
+    public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var applied = await AppliedMigrations.ReadAsync(Database, cancellationToken);
+            return files.All(file => applied.GetValueOrDefault(file.File) == file.Checksum);
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The run meets the same error, and records it.
+            return false;
+        }
+    }
+
+    public async Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken)
+    {
+        ThrowIfAmbiguous(allSteps.OfType<SqlMigrationStep>().SelectMany(step => step.Files));
+        ParsePending(await ReadAppliedAsync(cancellationToken));
+    }
+
+    public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
+    {
+        if (files.Count == 0)
+            JobLog.NoSqlFiles(logger, election);
+        var scripts = ParsePending(await ReadAppliedAsync(cancellationToken));
+        if (scripts.Count > 0)
+            await MigrationSessions.TerminateOlderAsync(Database, context.Term, cancellationToken);
+        foreach (var (index, script) in scripts.Index())
+        {
+            try
+            {
+                await (script.IsTransactional
+                    ? ApplyAsync(script, context.Term, cancellationToken)
+                    : new NonTransactionalScript(script, Database, context.Term, lease).ApplyAsync(cancellationToken));
+            }
+            catch (PostgresException refused)
+            {
+                var advice = refused.SqlState is PostgresErrorCodes.ActiveSqlTransaction or UnsafeNewEnumValue && script.IsTransactional ? $". {SqlScript.MarkerAdvice}." : null;
+                throw new InvalidOperationException($"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){advice}", refused);
+            }
+
+            JobLog.SqlFileApplied(logger, election, script.Migration.File);
+            await context.ReportAsync((index + 1.0) / scripts.Count);
+        }
+    }
+
+    /// <summary>All steps share one table, whose key is the file name.</summary>
+    private static void ThrowIfAmbiguous(IEnumerable<SqlMigration> all)
+    {
+        if (all.DistinctBy(file => (file.File, file.Checksum)).CountBy(file => file.File).FirstOrDefault(name => name.Value > 1).Key is { } duplicate)
+            throw new InvalidOperationException($"{duplicate} is the name of two different migrations. Rename the one that has not been applied. No file was applied.");
+    }
+
+    private async Task<Dictionary<string, string>> ReadAppliedAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await AppliedMigrations.ReadAsync(Database, cancellationToken);
+        }
+        catch (PostgresException missing) when (missing.SqlState == PostgresErrorCodes.InvalidCatalogName)
+        {
+            if (await MissingDatabase.CreateAsync(Database, cancellationToken) is { ByThisNode: true } creation)
+                JobLog.DatabaseCreated(logger, election, creation.Database);
+            return await AppliedMigrations.ReadAsync(Database, cancellationToken);
+        }
+    }
+
+    /// <summary>Checks every file before any is applied.</summary>
+    private List<SqlScript> ParsePending(Dictionary<string, string> applied)
+    {
+        ThrowIfAmbiguous(files);
+        if (files.FirstOrDefault(file => applied.TryGetValue(file.File, out var checksum) && checksum != file.Checksum) is { } changed)
+            throw new InvalidOperationException($"{changed.File} was changed after it had been applied. Restore it, and put the change into a new file.");
+        return [.. files.Where(file => !applied.ContainsKey(file.File)).Select(SqlScript.Parse)];
+    }
+
+    private async Task ApplyAsync(SqlScript script, Term term, CancellationToken cancellationToken)
+    {
+        await using var fenced = await PostgresFencedTransaction.BeginAsync(Database, term, lease, cancellationToken);
+        await MigrationSessions.LabelAsync(fenced.Connection, term, isLocal: true, cancellationToken);
+        // The row comes first, before the file can change the search path or the role. Its key also excludes a leader of an earlier release,
+        // which migrates under another lease.
+        if (!await AppliedMigrations.TryAddAsync(fenced.Connection, script.Migration.File, script.Migration.Checksum, term, cancellationToken))
+            return;
+        await new ScriptSession(fenced.Connection, lease).RunInTransactionAsync(script.Statements, cancellationToken);
+        await fenced.CommitAsync(cancellationToken);
+        // Such a pool keeps temporary tables, and relies on settings from its connection initializer, which were just reset.
+        if (new NpgsqlConnectionStringBuilder(Database.ConnectionString) is { NoResetOnClose: true } or { Multiplexing: true })
+            Database.Clear();
+    }
+}

@@ -1,0 +1,180 @@
+using AspireElection.Hosting;
+using AspireElection.Stores.InProcess;
+using AspireElection.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.Tests.Hosting;
+
+/// <summary>What an election adds to the generic host: terms, restarts and the drain limit.</summary>
+public sealed class HostedServiceTests : IAsyncDisposable
+{
+    private readonly InProcessStore _store = new();
+    private readonly Journal _journal = new();
+
+    private interface IImporter;
+
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
+
+    [Theory]
+    [InlineData("type")]
+    [InlineData("interface")]
+    [InlineData("factory")]
+    public async Task A_registered_singleton_runs_in_every_term_and_is_disposed_only_by_the_host(string registeredBy)
+    {
+        await using var replica = await New(election =>
+        {
+            _ = registeredBy == "interface" ? election.Services.AddSingleton<IImporter, Importer>() : election.Services.AddSingleton<Importer>();
+            _ = registeredBy == "factory" ? election.AddHostedService(services => services.GetRequiredService<Importer>()) : election.AddHostedService<Importer>();
+        }).StartAsync();
+
+        await _journal.UntilAsync("executing");
+        await replica.Node.ResignAsync();
+        await _journal.UntilAsync("executing", times: 2);
+
+        Assert.Equal(["created", "executing", "executing"], _journal.Lines);
+    }
+
+    [Fact]
+    public async Task A_service_that_throws_is_restarted_and_the_others_keep_running()
+    {
+        await using var replica = await New(election => election.AddHostedService<Importer>().AddHostedService<Failing>()).StartAsync();
+
+        await _journal.UntilAsync("failing", times: 2);
+
+        Assert.Equal((1, 0), (_journal.Count("created"), _journal.Count("disposed")));
+        Assert.Equal("The broker is unavailable.", (await replica.StateAsync(nameof(Failing)))!.LastRuns[0].Error);
+    }
+
+    [Fact]
+    public async Task AddLeaderService_logs_that_it_restarts_a_service_that_returned()
+    {
+        await using var replica = await New(election => election.AddLeaderService<Importer>()).StartAsync();
+
+        await replica.UntilLoggedAsync("service 'Importer' returned from ExecuteAsync and will be restarted");
+        await _journal.UntilAsync("created", times: 2);
+    }
+
+    [Fact]
+    public async Task A_leader_service_whose_start_never_returns_does_not_block_later_services()
+    {
+        await using var replica = await New(election => election.AddLeaderService<StartsForever>().AddLeaderService<Importer>()).StartAsync();
+
+        await _journal.UntilAsync("executing");
+    }
+
+    [Fact]
+    public async Task Work_is_cancelled_after_a_lost_lease_even_if_StopAsync_never_reaches_the_base_class()
+    {
+        await using var test = new TestElection();
+        await using var replica = await new Replica("one", test, election => election.AddHostedService(_ => new FlushesFirst(_journal))).StartAsync();
+        await test.LeadAsync(replica.Node);
+        await _journal.UntilAsync("executing");
+
+        await test.LoseAsync(replica.Node);
+
+        await _journal.UntilAsync("cancelled");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_loop_on_the_start_token_ends_with_the_term(bool asLeaderService)
+    {
+        await using var replica = await New(election => _ = asLeaderService ? election.AddLeaderService<UsesStartToken>() : election.AddHostedService<UsesStartToken>()).StartAsync();
+        await _journal.UntilAsync("started");
+
+        await replica.Node.ResignAsync();
+
+        await _journal.UntilAsync("cancelled");
+    }
+
+    [Fact]
+    public async Task Work_that_outlives_the_drain_limit_is_reported_by_name_while_it_still_runs()
+    {
+        var release = new TaskCompletionSource();
+        await using var replica = await new Replica(
+            "one", _store, election => election.AddHostedService(_ => new Stubborn(_journal, release.Task)), options => options.DrainLimit = TimeSpan.FromMilliseconds(100)).StartAsync();
+        await _journal.UntilAsync("executing");
+
+        var stopped = replica.Node.StopAsync();
+        await replica.UntilLoggedAsync("is still running after the drain limit of 0.1 s: 'Stubborn'. It may overlap with the next leader");
+
+        release.SetResult();
+        await stopped;
+    }
+
+    private Replica New(Action<ElectionBuilder> add) => new("one", _store, election =>
+    {
+        election.Services.AddSingleton(_journal);
+        add(election);
+    });
+
+    private sealed class Importer : BackgroundService, IImporter
+    {
+        private readonly Journal _journal;
+
+        public Importer(Journal journal) => (_journal = journal).Write("created");
+
+        public override void Dispose()
+        {
+            _journal.Write("disposed");
+            base.Dispose();
+        }
+
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            _journal.Write("executing");
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class Failing(Journal journal) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            journal.Write("failing");
+            throw new InvalidOperationException("The broker is unavailable.");
+        }
+    }
+
+    private sealed class StartsForever : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class UsesStartToken(Journal journal) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            cancellationToken.Register(() => journal.Write("cancelled"));
+            journal.Write("started");
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class FlushesFirst(Journal journal) : BackgroundService
+    {
+        public override Task StopAsync(CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
+
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            journal.Write("executing");
+            await Task.WhenAny(Task.Delay(Timeout.Infinite, stoppingToken));
+            journal.Write("cancelled");
+        }
+    }
+
+    private sealed class Stubborn(Journal journal, Task release) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            journal.Write("executing");
+            return release;
+        }
+    }
+}

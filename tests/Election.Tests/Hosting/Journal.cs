@@ -1,0 +1,17 @@
+using System.Collections.Concurrent;
+
+namespace AspireElection.Tests.Hosting;
+
+/// <summary>What services and jobs did, in order.</summary>
+internal sealed class Journal
+{
+    private readonly ConcurrentQueue<string> _lines = new();
+
+    public IReadOnlyList<string> Lines => [.. _lines];
+
+    public void Write(string line) => _lines.Enqueue(line);
+
+    public int Count(string line) => _lines.Count(written => written == line);
+
+    public Task UntilAsync(string line, int times = 1) => Wait.UntilAsync(() => Count(line) >= times, line, () => string.Join('\n', _lines));
+}

@@ -1,0 +1,77 @@
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Tests.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Tests.Hosting;
+
+/// <summary>A host with one election and a log that tests can read.</summary>
+internal sealed class Replica : IAsyncDisposable
+{
+    public const string Election = "shop";
+
+    private readonly KeptLog _log = new(LogLevel.Information);
+
+    /// <summary>The default lease duration is so long that nothing a test waits for can depend on a lease.</summary>
+    public Replica(string nodeId, IElectionStore store, Action<ElectionBuilder> add, Action<ElectionOptions>? configure = null, string election = Election)
+    {
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(null);
+        builder.ConfigureContainer(new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateScopes = true }));
+        builder.Logging.AddProvider(_log);
+        add(builder.AddElection(election, options =>
+        {
+            (options.NodeId, options.Rehearses, options.LeaseDuration, options.RetryPeriod) = (nodeId, false, TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(500));
+            options.DrainLimit = TimeSpan.FromMinutes(1);
+            configure?.Invoke(options);
+        }).UseStore(store));
+        Host = builder.Build();
+    }
+
+    public IHost Host { get; }
+
+    public Candidate Node => Host.Services.GetRequiredService<Elections>().Candidates[0];
+
+    public IEnumerable<string> Log => _log.Lines;
+
+    public async Task<Replica> StartAsync()
+    {
+        await Host.StartAsync();
+        return this;
+    }
+
+    public async Task<Replica> LeadAsync()
+    {
+        await StartAsync();
+        await Wait.UntilAsync(() => Node.IsLeader, $"{Node.Id.NodeId} leads");
+        return this;
+    }
+
+    public Task WaitForAsync(string job = "migrations") => Node.WaitForJobAsync(job).WaitAsync(TimeSpan.FromMinutes(1));
+
+    public Task UntilLoggedAsync(string text) =>
+        Wait.UntilAsync(() => Log.Any(line => line.Contains(text, StringComparison.Ordinal)), $"'{text}' is logged", () => string.Join('\n', Log), TimeSpan.FromMinutes(1));
+
+    public async Task<JobState?> StateAsync(string job = "migrations") =>
+        (await JobState.ReadAllAsync(Node.Store, Node.Election, CancellationToken.None)).SingleOrDefault(state => state.Job == job);
+
+    public ValueTask DisposeAsync() => ((IAsyncDisposable)Host).DisposeAsync();
+}
+
+internal static class ReplicaExtensions
+{
+    public static ElectionBuilder AddJob(this ElectionBuilder election, string name, JobSchedule schedule, Action run)
+    {
+        election.Services.AddKeyedSingleton<ILeaderJob>(election.Election, Jobs.JobNodes.Once(name, _ => run()) with { Schedule = schedule });
+        return election;
+    }
+
+    public static ElectionBuilder AddStep(this ElectionBuilder election, Action migrate, string? version = null) => election.AddMigrations<IServiceProvider>(
+        (_, _) =>
+        {
+            migrate();
+            return Task.CompletedTask;
+        },
+        version);
+}

@@ -1,0 +1,93 @@
+using AspireElection.Jobs;
+using AspireElection.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Tests.Hosting;
+
+/// <summary>Which jobs are re-created for each run.</summary>
+public sealed class ScopedJobTests
+{
+    private interface ISender;
+
+    [Fact]
+    public Task A_job_with_a_mediator_is_recreated() => AssertAsync<Mediator>(isRecreated: true);
+
+    [Fact]
+    public Task A_job_with_a_mediator_that_a_factory_provides_is_recreated() => AssertAsync<ISender>(isRecreated: true);
+
+    [Fact]
+    public Task A_job_with_a_scoped_service_that_is_only_asynchronously_disposable_is_recreated() => AssertAsync<UnitOfWork>(isRecreated: true);
+
+    [Fact]
+    public Task A_job_with_a_scoped_service_among_several_of_one_type_is_recreated() => AssertAsync<IEnumerable<Handler>>(isRecreated: true);
+
+    [Fact]
+    public Task A_job_with_the_service_provider_stays_one_object() => AssertAsync<IServiceProvider>(isRecreated: false);
+
+    [Fact]
+    public Task A_job_with_a_typed_HTTP_client_stays_one_object() => AssertAsync<Client>(isRecreated: false);
+
+    [Fact]
+    public async Task A_recreated_job_follows_a_changed_schedule_without_a_run_in_between()
+    {
+        var settings = new Settings();
+        await using var test = new TestElection();
+        await using var replica = await New<UnitOfWork>(test, settings).StartAsync();
+        await test.LeadAsync(replica.Node);
+
+        settings.Cron = "* * * * * *";
+
+        await Wait.UntilAsync(() => settings.Instances.Count > 0, "the job runs");
+    }
+
+    private static async Task AssertAsync<TDependency>(bool isRecreated)
+    {
+        var settings = new Settings();
+        await using var test = new TestElection();
+        await using var replica = await New<TDependency>(test, settings).StartAsync();
+        await test.LeadAsync(replica.Node);
+
+        await test.RunJobAsync(replica.Node, "job");
+        var state = await test.RunJobAsync(replica.Node, "job");
+
+        Assert.Equal((null, isRecreated ? 2 : 1), (state.LastError, settings.Instances.Count));
+    }
+
+    private static Replica New<TDependency>(TestElection test, Settings settings) => new("one", test, election =>
+    {
+        election.Services.AddSingleton(settings).AddScoped<UnitOfWork>().AddTransient<Mediator>().AddTransient<ISender>(services => services.GetRequiredService<Mediator>());
+        election.Services.AddScoped<Handler>().AddSingleton<Handler>().AddHttpClient<Client>();
+        election.AddLeaderJob<Job<TDependency>>();
+    });
+
+    private sealed class Settings
+    {
+        public string Cron { get; set; } = "0 0 29 2 *";
+
+        public HashSet<object> Instances { get; } = new(ReferenceEqualityComparer.Instance);
+    }
+
+    private sealed record Mediator(IServiceProvider Services) : ISender;
+
+    private sealed record Client(HttpClient Http);
+
+    private sealed class Handler;
+
+    private sealed class UnitOfWork : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync() => await Task.Yield();
+    }
+
+    private sealed record Job<TDependency>(Settings Settings, TDependency Dependency) : ILeaderJob
+    {
+        public string Name => "job";
+
+        public JobSchedule Schedule { get; } = JobSchedule.Cron(Settings.Cron);
+
+        public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
+        {
+            Settings.Instances.Add(this);
+            return Task.FromResult(JobOutcome.Done);
+        }
+    }
+}

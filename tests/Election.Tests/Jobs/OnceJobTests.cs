@@ -1,0 +1,59 @@
+using AspireElection.Jobs;
+using AspireElection.Tests.Simulation;
+using static AspireElection.Tests.Jobs.JobNodes;
+
+namespace AspireElection.Tests.Jobs;
+
+/// <summary>Versions and order of jobs that run once.</summary>
+public sealed class OnceJobTests
+{
+    [Fact]
+    public void A_version_is_not_repeated_after_its_run_has_left_the_history() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var versions = Enumerable.Range(1, PastRun.Kept + 5).Select(i => $"v{i}").ToList();
+        List<string> runs = [];
+
+        foreach (var version in versions.Concat(versions))
+        {
+            var node = await nodes.LeaderAsync("node", Once("job", _ => runs.Add(version)) with { Schedule = JobSchedule.Once(version) });
+            await world.PassAsync(TimeSpan.FromSeconds(1));
+            await node.StopAsync();
+        }
+
+        Assert.Equal(versions, runs);
+    });
+
+    [Fact]
+    public void The_remembered_versions_are_bounded() =>
+        Assert.Equal(JobRecord.VersionsKept, JobRecord.Recent(Enumerable.Range(0, 1000).Select(i => $"v{i}")).Count);
+
+    [Fact]
+    public void A_job_waits_for_the_one_before_it_to_succeed_and_periodic_jobs_do_not() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        List<string> runs = [];
+        var failsTwice = Once("first", _ =>
+        {
+            runs.Add("first");
+            if (runs.Count(run => run == "first") <= 2)
+                throw new InvalidOperationException("The database is starting.");
+        });
+
+        await nodes.LeaderAsync("node", failsTwice, Once("second", _ => runs.Add("second")), Every("periodic", 3600, () => runs.Add("periodic")));
+        await world.PassAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(["first", "periodic", "first", "first", "second"], runs);
+    });
+
+    [Fact]
+    public void A_skipped_job_does_not_block_the_next() => SimulatedWorld.Run(async world =>
+    {
+        var ran = false;
+        var skipped = new TestJob("first", JobSchedule.Once("1"), (_, _) => Task.FromResult(JobOutcome.Skipped("no database")));
+
+        await new JobNodes(world).LeaderAsync("node", skipped, Once("second", _ => ran = true));
+
+        await world.UntilAsync(() => ran, TimeSpan.FromSeconds(1), "the second job runs");
+    });
+}

@@ -1,0 +1,148 @@
+using AspireElection.Jobs;
+using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Tests.Jobs;
+
+/// <summary>Schedules that change, throw or were written for another scheduler.</summary>
+public sealed class ScheduleTests
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void An_interrupted_job_that_is_never_retried_waits_until_it_is_next_due(bool isCron, bool isKilled) => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var schedule = isCron ? JobSchedule.Cron("0 * * * *") : JobSchedule.Every(Hour);
+        var job = new TestJob("job", schedule, nodes.Lasting(TimeSpan.FromMinutes(1))) { Retry = JobRetry.Never };
+        var (first, way) = nodes.NewWithWay("node-1", world.Clock, job);
+        await first.UntilLeadingAsync();
+        await nodes.New("node-2", job).StartAsync();
+        await world.UntilAsync(() => nodes.Begins.Count == 1, Hour * 2, "it runs", step: TimeSpan.FromSeconds(1));
+
+        if (isKilled)
+            way.Away = new StoreUnavailableException("killed");
+        else
+            await first.StopAsync();
+        await world.PassAsync(Hour * 1.5);
+
+        Assert.Equal([0, 3600], nodes.Begins.Select(at => Math.Round(at - nodes.Begins[0])));
+    }, Hour * 4);
+
+    [Fact]
+    public void A_changed_schedule_takes_effect_within_seconds() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var cron = "0 0 29 2 *";
+        await nodes.LeaderAsync("node", new Configured(() => JobSchedule.Cron(cron), nodes.NoteBegin));
+        await world.PassAsync(TimeSpan.FromMinutes(1));
+
+        cron = "* * * * * *";
+        await world.UntilAsync(() => nodes.Begins.Count > 0, TimeSpan.FromSeconds(4), "it runs");
+        cron = "0 2 * * *";
+        await world.PassAsync(TimeSpan.FromMinutes(1));
+
+        Assert.InRange(nodes.Begins.Count, 1, 2);
+        Assert.Equal("0 2 * * * UTC", (await nodes.StateAsync()).Schedule);
+    });
+
+    [Fact]
+    public void A_version_that_differs_on_every_read_runs_once_per_term() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var reads = 0;
+
+        await nodes.LeaderAsync("node", new Configured(() => JobSchedule.Once($"v{reads++}"), nodes.NoteBegin));
+        await world.PassAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Single(nodes.Begins);
+    });
+
+    [Fact]
+    public async Task A_schedule_that_throws_is_logged_once_and_the_last_valid_one_stays_in_force()
+    {
+        await using var store = new InProcessStore();
+        var (journal, period) = (new Journal(), 20);
+        var job = new Configured(() => JobSchedule.Every(TimeSpan.FromMilliseconds(period)), () => journal.Write("run"));
+        await using var replica = await new Replica("one", store, election => election.Services.AddKeyedSingleton<ILeaderJob>(Replica.Election, job)).LeadAsync();
+
+        period = 0;
+        await journal.UntilAsync("run", times: journal.Count("run") + 5);
+
+        Assert.Single(replica.Log, line => line.Contains("the schedule of job 'job' could not be read; 'every 0.02s' stays in force", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("0 0 8 ? * 2", "'2' means TUE here, but MON in Quartz")]
+    [InlineData("0 0 8 ? * 2-6", "'2-6' means TUE-SAT here, but MON-FRI in Quartz")]
+    [InlineData("0 0 8 ? * 6#3", "'6#3' means SAT#3 here, but FRI#3 in Quartz")]
+    [InlineData("0 0 30 2 *", "this date never occurs")]
+    [InlineData("0 0 8 ? * MON#2", null)]
+    [InlineData("0 8 * * 1-5", null)]
+    public async Task A_suspicious_expression_is_accepted_with_a_warning(string expression, string? warning)
+    {
+        await using var store = new InProcessStore();
+        await using var replica = await new Replica("one", store, election => election.AddJob("report", JobSchedule.Cron(expression), () => { })).StartAsync();
+
+        var warnings = replica.Log.Where(line => line.Contains("job 'report' has the schedule", StringComparison.Ordinal)).ToList();
+
+        Assert.Equal(warning is null ? 0 : 1, warnings.Count);
+        Assert.All(warnings, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(" 0 8 * * MON\r\n", "2026-01-05T08:00:00Z")]
+    [InlineData("0\t8 * * monday-Thursday", "2026-01-01T08:00:00Z")]
+    [InlineData("0 8 1 March *", "2026-03-01T08:00:00Z")]
+    [InlineData("0 8 13 * FRI", "2026-02-13T08:00:00Z")]
+    public void White_space_and_full_names_are_accepted_and_both_day_fields_must_match(string expression, string next) =>
+        Assert.Equal(Time(next), JobSchedule.Cron(expression).NextAfter(Time("2026-01-01T00:00:00Z")));
+
+    [Fact]
+    public void An_interval_runs_in_both_passes_of_the_repeated_autumn_hour() =>
+        Assert.Equal(Time("2026-10-25T01:00:00Z"), JobSchedule.Cron("*/30 * * * *", "Europe/Berlin").NextAfter(Time("2026-10-25T00:30:00Z")));
+
+    [Theory]
+    [InlineData("H 2 * * *", "H (a hashed value")]
+    [InlineData("H/15 * * * *", "H (a hashed value")]
+    [InlineData("0 0 8 ? * MON 2030", "Quartz's seventh field")]
+    public void Unsupported_syntax_is_explained(string expression, string explanation) =>
+        Assert.Contains(explanation, Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_job_that_the_leader_does_not_have_is_shown_as_removed_until_a_build_has_it_again()
+    {
+        await using var store = new InProcessStore();
+        await using (var old = await WithJob().LeadAsync())
+            await old.WaitForAsync("report");
+
+        await using (var without = await new Replica("without", store, _ => { }).LeadAsync())
+            await Wait.UntilAsync(async () => await without.StateAsync("report") is { State: JobState.Removed, NextRun: null }, "it is shown as removed");
+
+        await using var rolledBack = await WithJob().LeadAsync();
+        await Wait.UntilAsync(async () => await rolledBack.StateAsync("report") is { State: "waiting", NextRun: not null, Runs: 1 }, "it keeps its schedule");
+
+        Replica WithJob() => new("with", store, election => election.AddJob("report", JobSchedule.Every(Hour), () => { }));
+    }
+
+    private static DateTimeOffset Time(string text) => DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
+
+    private sealed class Configured(Func<JobSchedule> schedule, Action run) : ILeaderJob
+    {
+        public string Name => "job";
+
+        public JobSchedule Schedule => schedule();
+
+        public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
+        {
+            run();
+            return Task.FromResult(JobOutcome.Done);
+        }
+    }
+}

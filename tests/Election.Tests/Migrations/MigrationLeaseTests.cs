@@ -1,0 +1,263 @@
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Migrations;
+using AspireElection.Stores.InProcess;
+using AspireElection.Testing;
+using AspireElection.Tests.Hosting;
+
+namespace AspireElection.Tests.Migrations;
+
+/// <summary>Migrations while several builds run side by side.</summary>
+public sealed class MigrationLeaseTests : IAsyncDisposable
+{
+    private readonly InProcessStore _store = new();
+    private readonly Journal _journal = new();
+    private volatile bool _isBroken = true;
+
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
+
+    [Fact]
+    public async Task A_failing_migration_does_not_interrupt_the_leader_even_with_a_higher_priority()
+    {
+        await using var old = await HealthyLeaderAsync();
+        var term = old.Node.Leadership!;
+        await using var next = New("next", Breakable, options => options.Priority = 5);
+
+        var waiting = next.WaitForAsync();
+        await next.UntilLoggedAsync("the last attempt failed and will be retried: A column has nulls.");
+
+        Assert.Equal((Role.Observer, 5), (next.Node.Role, next.Node.Priority));
+        Assert.Equal(Role.Observer, (await _store.ListAsync(Replica.Election, default)).Single(member => member.Id == next.Node.Id).Role);
+        Assert.Contains((await old.StateAsync())!.LastRuns, run => run is { Node: "next", Error: "A column has nulls." });
+        _isBroken = false;
+        await waiting;
+        Assert.True(term.IsTrusted);
+        Assert.Equal(("done", "v2"), await old.StateAsync() is { } state ? (state.State, state.DoneVersion) : default);
+    }
+
+    [Fact]
+    public async Task A_slow_migration_delays_no_failover_and_is_cancelled_and_released_by_a_stop()
+    {
+        await using var old = await HealthyLeaderAsync();
+        await using var standby = await New("standby", Healthy).StartAsync();
+        await using var next = New("next", election => election.AddMigrations<IServiceProvider>((_, stopping) =>
+        {
+            _journal.Write("slow");
+            return Task.Delay(Timeout.Infinite, stopping);
+        }));
+        var waiting = next.WaitForAsync();
+        await _journal.UntilAsync("slow");
+
+        await old.Host.StopAsync();
+        await _journal.UntilAsync("standby works");
+        await next.Node.StopAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        await using var fixedBuild = New("fixed", election => election.AddStep(() => { }));
+        await fixedBuild.WaitForAsync();
+    }
+
+    [Fact]
+    public async Task Without_a_version_every_start_migrates_so_that_the_database_decides()
+    {
+        for (var start = 1; start <= 2; start++)
+        {
+            await using var replica = New("one", election => election.AddStep(() => _journal.Write("migrate")));
+            await replica.WaitForAsync();
+            await replica.WaitForAsync();
+            Assert.Equal(start, _journal.Count("migrate"));
+        }
+    }
+
+    [Fact]
+    public async Task Replicas_that_start_together_share_a_run()
+    {
+        await using var blocker = new Candidate("shop.migrations", _store, new ElectionOptions { NodeId = "blocker", LeaseDuration = TimeSpan.FromMinutes(5) });
+        await blocker.UntilLeadingAsync();
+        var replicas = Enumerable.Range(1, 10).Select(i => New($"n{i}", election => election.AddStep(() => _journal.Write("migrate")))).ToList();
+        var waits = replicas.ConvertAll(replica => replica.WaitForAsync());
+        await Task.WhenAll(replicas.Select(replica => replica.UntilLoggedAsync("blocker holds the migration lease")));
+
+        await blocker.StopAsync();
+        await Task.WhenAll(waits);
+
+        Assert.Equal(1, _journal.Count("migrate"));
+        await Task.WhenAll(replicas.Select(replica => replica.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Steps_run_in_order_and_a_versioned_step_that_succeeded_is_never_repeated()
+    {
+        await using var replica = New("one", election => election
+            .AddStep(() => _journal.Write("users"), "1")
+            .AddStep(() => _journal.Write("shop"))
+            .AddStep(
+                () =>
+                {
+                    _journal.Write("data");
+                    if (_journal.Count("data") == 1)
+                        throw new TimeoutException();
+                },
+                "1"));
+
+        await replica.WaitForAsync();
+
+        Assert.Equal(["users", "shop", "data", "shop", "data"], _journal.Lines);
+    }
+
+    [Fact]
+    public async Task A_version_that_an_earlier_release_recorded_is_skipped()
+    {
+        var done = new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "v1", Runs = 1 };
+        await _store.WriteAsync(new Term(Replica.Election, new CandidateId("old", "gone"), 1), "jobs/migrations", done.ToJson(), default);
+        await using var replica = New("one", Healthy);
+
+        await replica.WaitForAsync();
+
+        Assert.Empty(_journal.Lines);
+    }
+
+    [Fact]
+    public async Task A_leader_that_never_waits_migrates_before_its_work_and_mirrors_the_success_for_earlier_releases()
+    {
+        await using var replica = await New("one", Healthy, options => options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function")))).StartAsync();
+
+        await Task.WhenAll(_journal.UntilAsync("one works"), _journal.UntilAsync("function"));
+
+        Assert.Equal("v1", _journal.Lines[0]);
+        await Wait.UntilAsync(
+            async () => JobRecord.From(await _store.ReadAsync(Replica.Election, JobState.KeyPrefix, default), "migrations").State?.DoneVersion == "v1", "the main ledger has the success");
+    }
+
+    [Fact]
+    public async Task A_leader_whose_first_migration_fails_resigns_for_a_build_that_has_succeeded()
+    {
+        await (await HealthyLeaderAsync()).DisposeAsync();
+        await using var next = await New("next", Breakable, options => options.LeaseDuration = TimeSpan.FromSeconds(5)).LeadAsync();
+        await using var old = await New("survivor", Healthy).StartAsync();
+
+        await _journal.UntilAsync("survivor works");
+
+        await next.UntilLoggedAsync("resigns so that another node can lead, because its migrations failed");
+        Assert.DoesNotContain("next works", _journal.Lines);
+    }
+
+    [Fact]
+    public async Task A_leader_with_a_recorded_success_works_while_its_database_is_unavailable()
+    {
+        await using (var first = New("first", election => election.AddStep(() => { })))
+            await first.WaitForAsync();
+
+        await using var second = await New("second", election => election.AddStep(() => throw new TimeoutException())).StartAsync();
+
+        await _journal.UntilAsync("second works");
+    }
+
+    [Fact]
+    public async Task A_replica_with_a_recorded_success_leads_after_its_wait_was_cancelled()
+    {
+        await using (var first = New("first", election => election.AddStep(() => { })))
+            await first.WaitForAsync();
+        await using var second = New("second", election => election.AddStep(() => throw new TimeoutException()));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second.Node.WaitForJobAsync("migrations", new CancellationToken(true)));
+        await second.StartAsync();
+
+        await _journal.UntilAsync("second works");
+    }
+
+    [Fact]
+    public async Task CampaignAsync_returns_only_after_the_migrations()
+    {
+        await using var replica = New("one", Breakable);
+        var campaign = replica.Node.CampaignAsync();
+        await replica.UntilLoggedAsync("will be retried");
+        Assert.False(campaign.IsCompleted);
+
+        _isBroken = false;
+
+        await (await campaign.WaitAsync(TimeSpan.FromMinutes(1))).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_new_step_does_not_inherit_an_old_version_of_another_step()
+    {
+        var term = new Term(Replica.Election, new CandidateId("old", "gone"), 1);
+        await _store.WriteAsync(term, "jobs/migrations", new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "2" }.ToJson(), default);
+        await _store.WriteAsync(term, "jobs/migrations/versions", JobRecord.ToJson(["1", "2"]), default);
+        await using var replica = New("one", election => election.AddStep(() => _journal.Write("shop"), "2").AddStep(() => _journal.Write("users"), "1"));
+
+        await replica.WaitForAsync();
+
+        Assert.Equal(["users"], _journal.Lines);
+    }
+
+    [Fact]
+    public async Task An_observer_logs_why_it_waits_and_never_migrates()
+    {
+        await using var observer = New("observer", Healthy, options => options.Observer = true);
+        var waiting = observer.WaitForAsync();
+        await observer.UntilLoggedAsync("this node is an observer and never migrates");
+        Assert.Empty(_journal.Lines);
+
+        await using var leader = await HealthyLeaderAsync();
+
+        await waiting;
+    }
+
+    [Fact]
+    public async Task TestElection_grants_the_lease_by_itself_and_can_run_the_migrations_again()
+    {
+        await using var test = new TestElection();
+        await using var replica = new Replica("one", test, Healthy);
+        await replica.WaitForAsync();
+        await test.LeadAsync(replica.Node);
+
+        var state = await test.RunJobAsync(replica.Node, "migrations");
+
+        Assert.Equal(("done", 2L, 2), (state.State, state.Runs, _journal.Count("v1")));
+    }
+
+    [Fact]
+    public async Task An_election_of_the_application_with_the_derived_name_does_not_block_the_migrations()
+    {
+        await using var replica = await New("one", election =>
+        {
+            Healthy(election);
+            election.Services.AddElection("shop.migrations", options => options.Rehearses = false).UseStore(_store);
+        }).StartAsync();
+        await replica.Host.GetElection("shop.migrations").UntilLeadingAsync();
+
+        await replica.WaitForAsync();
+    }
+
+    [Fact]
+    public void A_derived_name_that_would_be_too_long_is_valid_stable_and_distinct()
+    {
+        var (one, other) = (MigrationElection.NameOf(new string('a', 128)), MigrationElection.NameOf(new string('a', 127)));
+
+        Assert.Equal(new string('a', 100) + "-6836cf13bac400e9.migrations", one);
+        Assert.NotEqual(one, other);
+        Assert.True(ElectionOptionsValidator.IsName(one));
+    }
+
+    private void Healthy(ElectionBuilder election) => election.AddStep(() => _journal.Write("v1"), "v1");
+
+    private void Breakable(ElectionBuilder election) => election.AddStep(
+        () =>
+        {
+            if (_isBroken)
+                throw new InvalidOperationException("A column has nulls.");
+        },
+        "v2");
+
+    private async Task<Replica> HealthyLeaderAsync()
+    {
+        var replica = await New("old", Healthy).LeadAsync();
+        await _journal.UntilAsync("old works");
+        return replica;
+    }
+
+    private Replica New(string node, Action<ElectionBuilder> addMigrations, Action<ElectionOptions>? configure = null) => new(
+        node, _store, election => addMigrations(election.AddJob($"work-of-{node}", JobSchedule.Every(TimeSpan.FromHours(1)), () => _journal.Write($"{node} works"))), configure);
+}

@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+using AspireElection.Jobs;
+using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Tests.Deployment;
+using AspireElection.Stores.Tests.Servers;
+using AspireElection.Workers;
+
+namespace AspireElection.Stores.Tests.Postgres.Migrations;
+
+/// <summary>Deploys builds of an EF Core application as real processes, on the PostgreSQL database that also holds their election.</summary>
+public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncDisposable
+{
+    private const string Database = "rollout";
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    private readonly LockFolder _builds = new();
+    private readonly WorkerProcesses _processes = [];
+
+    private string ConnectionString => $"{postgres.ConnectionString};Database={Database}";
+
+    public async ValueTask DisposeAsync()
+    {
+        await _processes.DisposeAsync();
+        _builds.Dispose();
+    }
+
+    [Fact]
+    public async Task The_leader_service_runs_through_an_update_a_failed_rollout_and_a_rollback_except_for_its_handovers()
+    {
+        await using var store = new PostgresStore(ConnectionString, Timing.BootClock.Instance);
+        var first = await ReadyAsync("v1", "first");
+        await WorksAsync("first");
+
+        var update = await ReadyAsync("v2", "update");
+        await WorksAsync("first");
+        await StopAsync(first);
+        await WorksAsync("update");
+
+        var broken = Start("broken", "broken");
+        await PrintsAsync(broken, "the last attempt failed and will be retried");
+        await WorksAsync("update");
+        broken.Stop();
+        await broken.EndAsync();
+
+        var slow = Start("slow", "slow");
+        await Wait.UntilAsync(async () => await SleepersAsync() == 1, "the slow migration runs", _processes.Printed, Limit);
+        await WorksAsync("update");
+        slow.Stop();
+        await slow.EndAsync();
+        Assert.Equal(0, await SleepersAsync());
+        Assert.Equal("interrupted", (await MigrationsAsync()).LastRuns[^1].Outcome);
+
+        await ReadyAsync("v1", "rollback");
+        await WorksAsync("update");
+        await StopAsync(update);
+        await WorksAsync("rollback");
+
+        // One instance of the service for each leader, and no row of one after the first row of the next.
+        Assert.Equal("first update rollback", await QueryAsync("""
+            SELECT string_agg(node, ' ' ORDER BY id) FROM (SELECT *, lag(instance) OVER (ORDER BY id) AS previous FROM work) AS w WHERE instance IS DISTINCT FROM previous
+            """));
+        Assert.Equal(2L, await QueryAsync("SELECT count(*) FROM \"__EFMigrationsHistory\""));
+        Assert.Equal("done", (await MigrationsAsync()).State);
+        Assert.DoesNotContain("Unhandled exception", _processes.Printed(), StringComparison.Ordinal);
+
+        async Task<JobState> MigrationsAsync() => (await JobState.ReadAllAsync(store, "shop", default)).Single(job => job.Job == "migrations");
+    }
+
+    private static async Task StopAsync(WorkerProcess process)
+    {
+        process.Stop();
+        Assert.Equal(0, await process.EndAsync());
+    }
+
+    private async Task<WorkerProcess> ReadyAsync(string build, string node)
+    {
+        var process = Start(build, node);
+        await PrintsAsync(process, "ready after");
+        // Only a started host campaigns with its work and handles SIGTERM.
+        await PrintsAsync(process, "Application started");
+        return process;
+    }
+
+    private Task PrintsAsync(WorkerProcess process, string text) =>
+        Wait.UntilAsync(() => process.Output.Any(line => line.Contains(text, StringComparison.Ordinal)), text, _processes.Printed, Limit);
+
+    private async Task WorksAsync(string node)
+    {
+        var before = await QueryAsync("SELECT coalesce(max(id), 0) FROM work");
+        await Wait.UntilAsync(async () => await QueryAsync($"SELECT count(*) > 0 FROM work WHERE id > {before} AND node = '{node}'") is true, $"{node} works", _processes.Printed, Limit);
+    }
+
+    private async Task<long> SleepersAsync() => (long)(await QueryAsync("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))!;
+
+    private Task<object?> QueryAsync(string sql) => postgres.QueryAsync(sql, Database);
+
+    private WorkerProcess Start(string build, string node) => _processes.Own(new WorkerProcess(
+        new ProcessStartInfo("dotnet", [Deploy(build), "--Build", build, "--Node", node]) { WorkingDirectory = _builds.Path }, [$"ConnectionStrings__shop={ConnectionString}"]));
+
+    /// <summary>Copies the application and gives it another module version ID, as compiling changed code would.</summary>
+    private string Deploy(string build)
+    {
+        var original = Command.Built("RolloutApp");
+        var copy = Path.Combine(_builds.Path, build, Path.GetFileName(original));
+        if (File.Exists(copy))
+            return copy;
+        var folder = Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+        foreach (var file in Directory.GetFiles(Path.GetDirectoryName(original)!))
+            File.Copy(file, Path.Combine(folder.FullName, Path.GetFileName(file)));
+        var bytes = File.ReadAllBytes(original);
+        using var image = new PEReader(File.OpenRead(original));
+        var metadata = image.GetMetadataReader();
+        Guid.NewGuid().TryWriteBytes(bytes.AsSpan(bytes.AsSpan().IndexOf(metadata.GetGuid(metadata.GetModuleDefinition().Mvid).ToByteArray())));
+        File.WriteAllBytes(copy, bytes);
+        return copy;
+    }
+}

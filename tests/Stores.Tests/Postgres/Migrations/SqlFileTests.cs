@@ -1,0 +1,207 @@
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Stores.InProcess;
+using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace AspireElection.Stores.Tests.Postgres.Migrations;
+
+/// <summary>SQL files on a real server. Each test has a database that does not exist yet.</summary>
+public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncDisposable
+{
+    private const string Prices = "CREATE TABLE prices (cents int); INSERT INTO prices VALUES (100)";
+
+    private readonly InProcessStore _store = new();
+    private readonly string _database = $"shop_{Guid.NewGuid():n}";
+
+    private string ConnectionString => $"{postgres.ConnectionString};Database={_database}";
+
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
+
+    [Fact]
+    public async Task A_file_with_its_own_transactions_takes_effect_wholly_and_once()
+    {
+        const string Raise = "START TRANSACTION; UPDATE prices SET cents = cents + 10; COMMIT; START TRANSACTION; ALTER TABLE prices ADD currency text NOT NULL";
+
+        Assert.StartsWith("2.sql: column \"currency\"", await FailAsync(Prices, $"{Raise}; COMMIT;"), StringComparison.Ordinal);
+        Assert.Equal(100, await QueryAsync("SELECT cents FROM prices"));
+
+        await MigrateAsync(Prices, $"{Raise} DEFAULT 'EUR'; COMMIT;");
+        await MigrateAsync(Prices, $"{Raise} DEFAULT 'EUR'; COMMIT;");
+        Assert.Equal(110, await QueryAsync("SELECT cents FROM prices"));
+    }
+
+    [Fact]
+    public async Task A_dump_is_applied_with_its_data_and_its_settings_do_not_reach_the_next_file()
+    {
+        const string Dump = """
+            \restrict key
+            SET idle_in_transaction_session_timeout = 0;
+            SET client_encoding = 'LATIN1';
+            SELECT pg_catalog.set_config('search_path', '', false);
+            CREATE TABLE public.towns (name text);
+            CREATE FUNCTION public.twice(integer) RETURNS integer LANGUAGE sql
+                BEGIN ATOMIC
+             SELECT 1;
+             SELECT CASE WHEN true THEN $1 * 2 END;
+            END;
+            COPY public.towns (name) FROM stdin;
+            Köln; it's
+            \.
+            \unrestrict key
+            """;
+
+        await MigrateAsync(Dump.ReplaceLineEndings("\r\n"), "", "UPDATE towns SET name = name || twice(21)");
+
+        Assert.Equal("Köln; it's42", await QueryAsync("SELECT name FROM towns"));
+        Assert.Equal(3L, await QueryAsync("SELECT count(*) FROM applied_migrations"));
+    }
+
+    [Fact]
+    public async Task A_refused_file_is_named_before_any_file_is_applied()
+    {
+        var error = await FailAsync(Prices, "CREATE INDEX CONCURRENTLY by_cents ON prices (cents)");
+
+        Assert.StartsWith("2.sql: line 1: this statement cannot run inside a transaction", error, StringComparison.Ordinal);
+        Assert.Equal(true, await QueryAsync("SELECT to_regclass('prices') IS NULL"));
+    }
+
+    [Fact]
+    public async Task A_file_outside_a_transaction_continues_after_its_completed_steps_and_replaces_an_invalid_index()
+    {
+        const string Index = $"""
+            {SqlScript.Marker}
+            BEGIN; INSERT INTO prices VALUES (100); COMMIT;
+            CREATE UNIQUE INDEX CONCURRENTLY IF NOT EXISTS by_cents ON public.prices (cents);
+            """;
+        Assert.Contains("23505", await FailAsync(Prices, Index), StringComparison.Ordinal);
+
+        await QueryAsync("UPDATE prices SET cents = 1 WHERE ctid = (SELECT min(ctid) FROM prices)");
+        await MigrateAsync(Prices, Index);
+
+        Assert.Equal(101L, await QueryAsync("SELECT sum(cents) FROM prices"));
+        Assert.Equal(true, await QueryAsync("SELECT indisvalid FROM pg_index WHERE indexrelid = 'by_cents'::regclass"));
+        Assert.Equal("1.sql 2.sql", await QueryAsync("SELECT string_agg(file, ' ' ORDER BY file) FROM applied_migrations"));
+    }
+
+    [Fact]
+    public async Task The_marker_can_be_added_to_a_file_that_was_already_applied()
+    {
+        await MigrateAsync(Prices);
+
+        await MigrateAsync($"{SqlScript.Marker}\r\n{Prices}");
+    }
+
+    [Theory]
+    [InlineData("1.sql", "1.sql is the name of two different migrations")]
+    [InlineData("2.sql", "2.sql: line 1")]
+    public async Task A_refused_file_of_a_later_step_keeps_the_first_step_from_being_applied(string name, string error)
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        await using var replica = new Replica("node", _store, election =>
+        {
+            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString));
+            election.AddSqlMigrations(_ => [new("1.sql", Prices)]).AddSqlMigrations(_ => [new(name, "ROLLBACK")]);
+        });
+
+        _ = replica.WaitForAsync();
+
+        await replica.UntilLoggedAsync(error);
+        Assert.Equal(true, await QueryAsync("SELECT to_regclass('prices') IS NULL"));
+    }
+
+    [Fact]
+    public async Task A_dropped_database_is_created_and_migrated_again()
+    {
+        await MigrateAsync(Prices);
+        await postgres.QueryAsync($"DROP DATABASE {_database} WITH (FORCE)");
+
+        await MigrateAsync(Prices);
+
+        Assert.Equal(100, await QueryAsync("SELECT cents FROM prices"));
+    }
+
+    [Fact]
+    public async Task With_nothing_pending_a_replica_does_not_need_the_migration_lease()
+    {
+        await MigrateAsync(Prices);
+        await using var otherBuild = new Candidate("shop.migrations", _store, new ElectionOptions { LeaseDuration = TimeSpan.FromMinutes(5) });
+        await otherBuild.UntilLeadingAsync();
+
+        await MigrateAsync(Prices);
+    }
+
+    [Fact]
+    public async Task Replicas_that_elect_in_a_missing_database_create_it_once_and_all_start()
+    {
+        var stores = Enumerable.Range(0, 3).Select(_ => new PostgresStore(ConnectionString, Timing.BootClock.Instance)).ToList();
+        var replicas = stores.ConvertAll(store => New(store, Prices));
+
+        await Task.WhenAll(replicas.Select(replica => replica.WaitForAsync()));
+
+        Assert.Single(replicas.SelectMany(replica => replica.Log), line => line.Contains("created the missing database", StringComparison.Ordinal));
+        Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM prices"));
+        await Task.WhenAll(replicas.Select(replica => replica.DisposeAsync().AsTask()));
+        await Task.WhenAll(stores.Select(store => store.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task A_file_that_a_leader_of_an_earlier_release_is_applying_takes_effect_once()
+    {
+        const string Raise = "UPDATE prices SET cents = cents + 10";
+        await MigrateAsync(Prices);
+        await using var source = NpgsqlDataSource.Create(ConnectionString);
+        await using var old = await Fencing.PostgresFencedTransaction.BeginAsync(source, new Term("shop", new CandidateId("old", "a"), 1), TimeSpan.FromMinutes(1));
+        await old.Connection.RunAsync([new(Raise), Sql.Of("INSERT INTO applied_migrations VALUES ('2.sql', $1, 1, 'old')", new SqlMigration("2.sql", Raise).Checksum)], default);
+
+        var migrating = MigrateAsync(Prices, Raise);
+        await Wait.UntilAsync(async () => await QueryAsync("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted") is true, "the new replica waits for the old leader");
+        await old.CommitAsync();
+        await migrating;
+
+        Assert.Equal(110, await QueryAsync("SELECT cents FROM prices"));
+    }
+
+    [Fact]
+    public async Task The_next_holder_of_the_lease_ends_the_statement_of_a_frozen_predecessor()
+    {
+        await MigrateAsync(Prices);
+        await using var source = NpgsqlDataSource.Create(ConnectionString);
+        var term = new Term("shop.migrations", new CandidateId("frozen", "a"), (long)(await QueryAsync("SELECT max(token) + 1 FROM election_fence"))!);
+        await using var frozen = await Fencing.PostgresFencedTransaction.BeginAsync(source, term, TimeSpan.FromMinutes(5));
+        await MigrationSessions.LabelAsync(frozen.Connection, term, isLocal: true, default);
+        var statement = frozen.Connection.RunAsync([new("SELECT pg_sleep(600)")], default);
+
+        await MigrateAsync(Prices, "UPDATE prices SET cents = 0");
+
+        Assert.Equal(PostgresErrorCodes.AdminShutdown, (await Assert.ThrowsAsync<PostgresException>(() => statement)).SqlState);
+    }
+
+    private async Task MigrateAsync(params string[] files)
+    {
+        await using var replica = New(_store, files);
+        var waiting = replica.WaitForAsync();
+        await Wait.UntilAsync(() => waiting.IsCompleted || replica.Log.Any(line => line.Contains("will be retried", StringComparison.Ordinal)), "the migrations end", within: TimeSpan.FromMinutes(1));
+        Assert.True(waiting.IsCompletedSuccessfully, string.Join('\n', replica.Log));
+    }
+
+    private async Task<string> FailAsync(params string[] files)
+    {
+        await using var replica = New(_store, files);
+        _ = replica.WaitForAsync();
+        string? error = null;
+        await Wait.UntilAsync(async () => (error = (await replica.StateAsync())?.LastError) is not null, "the migrations fail", within: TimeSpan.FromMinutes(1));
+        return error!;
+    }
+
+    private Replica New(IElectionStore store, params string[] files) => new("node", store, election =>
+    {
+        election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString));
+        election.AddSqlMigrations(_ => [.. files.Select((sql, index) => new SqlMigration($"{index + 1}.sql", sql))]);
+    });
+
+    private Task<object?> QueryAsync(string sql) => postgres.QueryAsync(sql, _database);
+}
