@@ -81,7 +81,8 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
         var lease = TestLeases.ForDirectCalls;
         var store = Store();
         var silent = await Acquire(store, Stand("node-1", lease));
-        var next = Campaign(Store(), Stand("node-2", lease));
+        // It must check at least once in the lease's last second, in which etcd reports a TTL of 0.
+        var next = Campaign(Store(), new Candidacy(Election, Stand("node-2").Id, lease) { RetryPeriod = TimeSpan.FromMilliseconds(200) });
         await UntilInLine(2);
         await EtcdFacts.DeleteAsync(Admin, (await LookAsync()).Term!.Key);
         var after = await next.WaitAsync(Bound);
