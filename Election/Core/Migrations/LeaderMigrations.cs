@@ -55,8 +55,9 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     /// <summary>Nodes of earlier releases read only the main ledger. Without the mirror they repeat the migrations, which is safe, so a failure is only logged.</summary>
     private Task MirrorAsync(Leadership held, MigrationRecord record)
     {
-        if (record.Job.State is not { } state || (record.Main.State is { State: "done" } mirrored && mirrored.DoneVersion == migrator.Version))
+        if (record.Main.State is { State: "done" } mirrored && mirrored.DoneVersion == migrator.Version)
             return Task.CompletedTask;
+        var state = record.Job.State ?? new JobState { Job = MigrationJob.JobName, Schedule = migrator.Job.Settings.Schedule.ToString() };
         var notes = new JobNotes(MigrationJob.JobName, held, Context.Store, Context.Clock, Context.Times.RetryPeriod, Context.Logger);
         return notes.TryWriteAsync(state with { State = "done", DoneVersion = migrator.Version, LastError = null, Progress = null, Interrupted = 0 });
     }

@@ -46,7 +46,7 @@ internal sealed class MigrationAttempt(Migrator migrator, Func<MigrationRecord, 
         const string Interrupted = "the migration lease was lost";
         try
         {
-            var record = await migrator.Reader.ReadAsync(null, held.Resigning);
+            var record = await migrator.Reader.ReadAsync(null, held.Resigning, holdsLease: true);
             if (isShared(record))
             {
                 _result.SetResult(null);

@@ -18,14 +18,14 @@ internal sealed class MigrationReader(ElectionContext context, string migrationE
 
     public void MarkRecorded() => _recorded.TrySetResult();
 
-    public async Task<MigrationRecord> ReadAsync(WaitLog? log, CancellationToken cancellationToken)
+    public async Task<MigrationRecord> ReadAsync(WaitLog? log, CancellationToken cancellationToken, bool holdsLease = false)
     {
         var backoff = new Backoff(TimeSpan.FromMilliseconds(100), context.Times.RetryPeriod, context.Random);
         while (true)
         {
             try
             {
-                var record = await ReadOrCreateAsync(cancellationToken);
+                var record = await ReadOrCreateAsync(holdsLease, cancellationToken);
                 if (record.Job.Versions.Contains(version))
                     MarkRecorded();
                 return record;
@@ -40,7 +40,7 @@ internal sealed class MigrationReader(ElectionContext context, string migrationE
         }
     }
 
-    private async Task<MigrationRecord> ReadOrCreateAsync(CancellationToken cancellationToken)
+    private async Task<MigrationRecord> ReadOrCreateAsync(bool holdsLease, CancellationToken cancellationToken)
     {
         try
         {
@@ -57,6 +57,7 @@ internal sealed class MigrationReader(ElectionContext context, string migrationE
 
         // The bound is for a store that ignores its token.
         Task<MigrationRecord> ReadOnceAsync() =>
-            MigrationRecord.ReadAsync(context.Store, context.Election, migrationElection, cancellationToken).WaitAsync(context.Times.Lease + RequestBound.Longest, context.Clock, cancellationToken);
+            MigrationRecord.ReadAsync(context.Store, context.Election, migrationElection, holdsLease, cancellationToken)
+                .WaitAsync(context.Times.Lease + RequestBound.Longest, context.Clock, cancellationToken);
     }
 }

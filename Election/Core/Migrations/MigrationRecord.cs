@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
 
@@ -15,6 +16,8 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
 
     private const string Key = JobState.KeyPrefix + MigrationJob.JobName;
 
+    private static readonly TimeSpan QuorumTimeout = TimeSpan.FromMilliseconds(500);
+
     /// <summary>The newer of both records, with the versions of both.</summary>
     public JobRecord Job { get; } = (Own.State is null || Main.State?.LastRun > Own.State.LastRun ? Main : Own) with
     {
@@ -28,10 +31,18 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     public bool HasSucceededSince(long term, string version) => Own.Runs.Any(run =>
         run.Term > term && run.Outcome == JobRun.Done && run.Version == version && (LastTerm != run.Term || Own.State?.State != "running"));
 
-    public static async Task<MigrationRecord> ReadAsync(ILedger ledger, string election, string migrationElection, CancellationToken cancellationToken)
+    /// <summary>False if the migration election's ledger could not be read, so that <see cref="Own"/> is empty.</summary>
+    public bool IsComplete { get; private init; }
+
+    /// <param name="ledger">The store.</param>
+    /// <param name="election">The main election.</param>
+    /// <param name="migrationElection">The migration election.</param>
+    /// <param name="holdsLease">Whether the caller holds the migration lease. The record is then always complete.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    public static async Task<MigrationRecord> ReadAsync(ILedger ledger, string election, string migrationElection, bool holdsLease, CancellationToken cancellationToken)
     {
         var main = await ledger.ReadAsync(election, Key, cancellationToken);
-        return From(main, await ledger.ReadAsync(migrationElection, Key, cancellationToken));
+        return From(main, holdsLease ? await ledger.ReadAsync(migrationElection, Key, cancellationToken) : await TryReadOwnAsync(ledger, migrationElection, cancellationToken));
     }
 
     /// <summary>Completes the entries of the main ledger for <see cref="JobState.ReadAllAsync"/>.</summary>
@@ -44,7 +55,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
             return main;
         try
         {
-            return From(entries, await ledger.ReadAsync(MigrationElection.NameOf(election), Key, cancellationToken)).Job;
+            return From(entries, await TryReadOwnAsync(ledger, MigrationElection.NameOf(election), cancellationToken)).Job;
         }
         catch (StoreUnavailableException) when (main.IsSkipped || !isListed)
         {
@@ -53,6 +64,28 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         }
     }
 
-    private static MigrationRecord From(IReadOnlyDictionary<string, string> main, IReadOnlyDictionary<string, string> own) =>
-        new(JobRecord.From(main, MigrationJob.JobName), JobRecord.From(own, MigrationJob.JobName), JobRecord.ParseVersions(own.GetValueOrDefault(StepsKey)));
+    /// <summary>A quorum may be unable to read the ledger of an election until that has a leader, which this one usually lacks. The result is then null.</summary>
+    private static async Task<IReadOnlyDictionary<string, string>?> TryReadOwnAsync(ILedger ledger, string migrationElection, CancellationToken cancellationToken)
+    {
+        if (ledger is not ILeaseStore { Kind: "quorum" })
+            return await ledger.ReadAsync(migrationElection, Key, cancellationToken);
+        using var timeout = new CancellationTokenSource(QuorumTimeout, BootClock.Instance);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        try
+        {
+            return await ledger.ReadAsync(migrationElection, Key, either.Token);
+        }
+        catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private static MigrationRecord From(IReadOnlyDictionary<string, string> main, IReadOnlyDictionary<string, string>? own) => new(
+        JobRecord.From(main, MigrationJob.JobName),
+        own is null ? new JobRecord(null, [], []) : JobRecord.From(own, MigrationJob.JobName),
+        JobRecord.ParseVersions(own?.GetValueOrDefault(StepsKey)))
+    {
+        IsComplete = own is not null,
+    };
 }

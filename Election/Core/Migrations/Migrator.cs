@@ -158,7 +158,7 @@ internal sealed class Migrator
         if (!_runAgain.Task.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
             return;
         // A run that began earlier proves nothing: the database may have been replaced since.
-        var baseline = record.LastTerm;
+        var baseline = record.IsComplete ? record.LastTerm : long.MaxValue;
         var repeatsAll = false;
         for (var failures = 1; ; failures++)
         {

@@ -18,7 +18,8 @@ internal sealed record PeerKnowledge(long LastTerm, long LastIndex, IReadOnlyLis
     /// </summary>
     public static byte[]? Certain(IReadOnlyDictionary<string, PeerKnowledge> known)
     {
-        var farthest = known.Values.MaxBy(k => (k.LastTerm, k.LastIndex))!;
+        // Logs with the same last entry are identical, so one peer that knows it to be committed is enough.
+        var farthest = known.Values.MaxBy(k => (k.LastTerm, k.LastIndex, k.Result is not null))!;
         return farthest.Eligible.Count(known.ContainsKey) > farthest.Eligible.Count / 2 ? farthest.Result : null;
     }
 

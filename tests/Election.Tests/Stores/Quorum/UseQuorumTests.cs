@@ -47,8 +47,38 @@ public sealed class UseQuorumTests
 
         await Task.WhenAll(first.StartAsync(), second.StartAsync());
         await Task.WhenAll(first.GetElection("jobs").WaitForJobAsync("migrations"), second.GetElection("jobs").WaitForJobAsync("migrations")).WaitAsync(TimeSpan.FromMinutes(1));
-        await Wait.UntilAsync(
-            async () => await AspireElection.Jobs.JobState.ReadAllAsync(second.GetElection("jobs").Store, "jobs", default) is [{ Job: "migrations", State: "done" }], "the success is shown");
+    }
+
+    /// <summary>Restarted peers cannot read the ledger of the migration election until it has a leader.</summary>
+    [Fact]
+    public async Task Migrations_run_and_are_shown_after_all_peers_have_restarted()
+    {
+        using var folder = new LockFolder();
+        var peers = Enumerable.Range(1, 2).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
+        for (var start = 1; start <= 2; start++)
+        {
+            await using var first = Build("p1", peers, folder.Path, hasMigrations: true);
+            await using var second = Build("p2", peers, folder.Path, hasMigrations: true);
+            await Task.WhenAll(first.StartAsync(), second.StartAsync());
+
+            await first.GetElection("jobs").WaitForJobAsync("migrations").WaitAsync(TimeSpan.FromMinutes(1));
+
+            await Wait.UntilAsync(() => IsShownAsync(second.GetElection("jobs")), "the success is shown", within: TimeSpan.FromMinutes(1));
+            await Task.WhenAll(first.StopAsync(), second.StopAsync());
+        }
+
+        static async Task<bool> IsShownAsync(Candidate node)
+        {
+            try
+            {
+                return await AspireElection.Jobs.JobState.ReadAllAsync(node.Store, node.Election, default) is [{ Job: "migrations", State: "done" }];
+            }
+            catch (StoreUnavailableException)
+            {
+                // The main election has no leader yet.
+                return false;
+            }
+        }
     }
 
     [Fact]
