@@ -33,7 +33,7 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
             await (_lifecycle?.StartedAsync(token) ?? Task.CompletedTask);
             whenStopped.Unregister();
         }, token);
-        // AddLeaderService has always cancelled this token when the term ends, and a plain service may run its loop on it.
+        // A plain service from AddLeaderService may run its loop on this token, and relies on its cancellation when the term ends.
         if (services.Registrations[position].RestartsAfterReturn && service is not BackgroundService)
             _whenStopped = stopping.Register(_start.Cancel);
     }
