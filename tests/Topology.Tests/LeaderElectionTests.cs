@@ -31,7 +31,7 @@ public sealed class LeaderElectionTests
     public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop_on_etcd() => ElectMigrateAndStopAsync("etcd");
 
     [Theory, IntegrationTier]
-    [InlineData("redis")]
+    [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
     public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop(string store) => ElectMigrateAndStopAsync(store);
 

@@ -19,7 +19,7 @@ public sealed class ComposeTests
         Assert.Contains("set POSTGRES_PASSWORD, or write it into the file .env beside compose.yaml", errors, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, FullTier]
     public async Task The_worker_of_the_highest_priority_leads_and_takes_over_when_it_comes_back()
     {
         var file = ComposeFile.Read();

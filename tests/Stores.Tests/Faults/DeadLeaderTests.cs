@@ -12,7 +12,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData("redis")]
-    [InlineData("quorum")]
+    [InlineData("quorum", Traits = ["Run", "all"])]
     public Task The_next_one_leads_at_once_and_a_second_death_waits_for_the_lease(string store) => KillTwoAsync(store);
 
     [Theory, FullTier]
@@ -21,7 +21,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     public Task Also_on_the_other_stores(string store) => KillTwoAsync(store);
 
     [Theory]
-    [InlineData("redis")]
+    [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
     public async Task A_leader_that_shuts_down_hands_over_long_before_its_lease_ends(string store)
     {

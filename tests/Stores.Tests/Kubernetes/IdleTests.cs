@@ -38,6 +38,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
     }
 
     [Fact]
+    [FullTier]
     public async Task A_leader_that_sends_no_heartbeats_is_there_for_the_others_and_hears_of_them()
     {
         var lease = TestLeases.Short;

@@ -19,7 +19,7 @@ public sealed class RecoveryTests : RecoveryFacts
     }
 
     [Theory]
-    [InlineData(true)]
+    [InlineData(true, Traits = ["Run", "all"])]
     [InlineData(false)]
     public async Task After_the_crash_of_a_backend_a_term_is_waited_out(bool released)
     {
@@ -61,7 +61,7 @@ public sealed class RecoveryTests : RecoveryFacts
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(true, Traits = ["Run", "all"])]
     public async Task A_term_whose_row_a_crash_took_is_waited_out_though_the_one_before_was_released(bool byItsHolder)
     {
         var lease = TimeSpan.FromSeconds(5);

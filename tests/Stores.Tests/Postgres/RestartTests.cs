@@ -6,7 +6,7 @@ public sealed class RestartTests : RecoveryFacts
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, false)]
-    [InlineData(false, true)]
+    [InlineData(false, true, Traits = ["Run", "all"])]
     [InlineData(true, true)]
     public async Task After_a_restart_only_an_unreleased_term_is_waited_out_and_after_a_crash_any(bool released, bool killed)
     {

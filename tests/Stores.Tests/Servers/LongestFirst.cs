@@ -36,7 +36,6 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(FaultsOnKubernetes),
         nameof(DeadLeaderTests),
         nameof(FaultsOnEtcd),
-        nameof(NodeRecordsTests),
         nameof(Redis.DisconnectedTests),
         nameof(TransitionsTests),
     ];

@@ -25,7 +25,7 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         await _source.DisposeAsync();
     }
 
-    [Fact]
+    [Fact, FullTier]
     public async Task Records_are_true_while_nodes_join_lead_die_and_leave()
     {
         using var over = new CancellationTokenSource();

@@ -19,8 +19,8 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
 
     [Theory]
     [InlineData("redis", "died")]
-    [InlineData("redis", "disconnected")]
-    [InlineData("redis", "expired")]
+    [InlineData("redis", "disconnected", Traits = ["Run", "all"])]
+    [InlineData("redis", "expired", Traits = ["Run", "all"])]
     [InlineData("postgres", "expired")]
     public async Task A_resign_and_a_kill_are_told_with_their_reason_and_their_gap(string kind, string reason)
     {

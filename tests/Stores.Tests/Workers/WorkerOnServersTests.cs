@@ -9,7 +9,7 @@ namespace AspireElection.Workers;
 public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer redis) : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
 {
     [Theory]
-    [InlineData("redis")]
+    [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
     public async Task Jobs_run_on_the_leader_and_go_on_under_the_next_one(string store)
     {
@@ -77,7 +77,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     }
 
     [Theory]
-    [InlineData("redis")]
+    [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
     public async Task A_frozen_server_does_not_keep_a_leader_that_is_told_to_stop(string store)
     {
