@@ -14,6 +14,9 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
     /// <summary>A peer that was granted a term without telling its candidate gives it back at once.</summary>
     protected override bool ReclaimsOrphans => false;
 
+    /// <summary>A leader waits one slot for its peers to report their candidates, and then chooses among those it knows.</summary>
+    protected override TimeSpan Turn => TimeSpan.FromMilliseconds(50);
+
     public override async ValueTask InitializeAsync() => _peers = await PeersInProcess.StartAsync(3);
 
     public override async ValueTask DisposeAsync()
