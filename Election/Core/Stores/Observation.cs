@@ -1,3 +1,5 @@
+using AspireElection.Timing;
+
 namespace AspireElection;
 
 /// <summary>
@@ -33,6 +35,7 @@ internal sealed class Observation(Observations observations, string election, Ca
 
     public ValueTask<bool> MoveNextAsync()
     {
+        using var detached = CallerContext.Leave();
         if (_seat is not null)
         {
             // Who goes on without having looked has had it all the same.
@@ -51,6 +54,7 @@ internal sealed class Observation(Observations observations, string election, Ca
 
     public ValueTask DisposeAsync()
     {
+        using var detached = CallerContext.Leave();
         if (Interlocked.Exchange(ref _seat, null) is { } seat)
         {
             observations.Leave(seat, this);

@@ -1,5 +1,4 @@
 using AspireElection.Telemetry;
-using AspireElection.Timing;
 
 namespace AspireElection;
 
@@ -34,7 +33,7 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
     }
 
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
-        CallerContext.Leave(new Observation(this, election, cancellationToken));
+        new Observation(this, election, cancellationToken);
 
     /// <summary>The store is closed: every watch ends, and its observers are told why.</summary>
     public void Close(Exception reason)
