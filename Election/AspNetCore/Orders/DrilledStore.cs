@@ -4,9 +4,11 @@ using AspireElection.Stores;
 namespace AspireElection.AspNetCore.Orders;
 
 /// <summary>The node's store as a drill leaves it: as if the connection to it were down, or as if the leader forgot to renew.</summary>
-internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBehind(store.Kind)
+internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBehind(store.Kind), IStoreClock
 {
     public override string Promise => store.Promise;
+
+    public TimeProvider? Clock => (store as IStoreClock)?.Clock;
 
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {

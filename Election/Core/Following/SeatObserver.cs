@@ -63,6 +63,7 @@ internal sealed class SeatObserver(ElectionContext with)
                 // Who has seen nobody lead may have seen the seat free.
                 Leaderless = seen.Leaderless ?? Gap(),
                 CutOff = grant.GivenBack == false,
+                SinceSessionEnded = grant.SinceSessionEnded,
                 Ended = _ended is { } ended && seen.Previous?.Term == ended.Term ? ended.How : null,
                 Granted = Clock.GetElapsedTime(grant.AnchoredAt),
                 LeadsAt = Clock.GetTimestamp(),
@@ -131,7 +132,7 @@ internal sealed class SeatObserver(ElectionContext with)
                 {
                     with.Health.SawSeat();
                     _pause.Reset();
-                    Take(sighting);
+                    Take(with.StoreTime.FromStore(sighting));
                 }
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)

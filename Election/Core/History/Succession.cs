@@ -24,6 +24,9 @@ internal sealed record Succession
     /// <summary>Whether it may have been longer: the one before fell silent, and could trust in its term until then.</summary>
     public bool IsLeast { get; init; }
 
+    /// <inheritdoc cref="Grant.SinceSessionEnded"/>
+    public TimeSpan? SinceSessionEnded { get; init; }
+
     /// <summary>From the request that the store confirmed to now.</summary>
     public TimeSpan Granted { get; init; }
 

@@ -37,7 +37,9 @@ internal sealed class Campaign
                 await Task.Delay(Timeout.InfiniteTimeSpan, _with.Clock, standing.Token);
             // After it can be told of a new priority, so that one of both is the newest.
             var candidacy = Present();
-            var grant = await _with.Store.AcquireAsync(candidacy, standing.Token);
+            var requested = _with.StoreTime.Now;
+            var grant = _with.StoreTime.FromStore(await _with.Store.AcquireAsync(candidacy, standing.Token), requested);
+            ThrowIfOfAnotherClock(grant, requested.Own);
             _with.Telemetry.CampaignEnded(_with.Clock.GetElapsedTime(standsSince), null);
             _pause.Reset();
             _with.Health.Reached();
@@ -82,7 +84,7 @@ internal sealed class Campaign
     }
 
     /// <summary>What was seen of the seat while the node stands.</summary>
-    public void Saw(Sighting sighting) => Volatile.Read(ref _candidacy)?.Saw(sighting);
+    public void Saw(Sighting sighting) => Volatile.Read(ref _candidacy)?.Saw(_with.StoreTime.ToStore(sighting));
 
     /// <summary>Until the time has passed or the node stops.</summary>
     public async Task PauseAsync(TimeSpan time) => await _pause.ForAsync(time);
@@ -97,6 +99,23 @@ internal sealed class Campaign
         Volatile.Read(ref _standing)?.Cancel();
     }
 
+    /// <summary>
+    /// A store from outside this library, or a wrapper around a store, does not report its clock. A trust window that
+    /// starts in the future or long before the campaign shows that it uses a different one.
+    /// </summary>
+    private void ThrowIfOfAnotherClock(Grant grant, long requestedAt)
+    {
+        var (clock, lease) = (_with.Clock, _with.Times.Lease);
+        if (_with.Store is IStoreClock { Clock: not null } ||
+            (grant.AnchoredAt <= clock.GetTimestamp() && clock.GetElapsedTime(grant.AnchoredAt, requestedAt) <= lease))
+        {
+            return;
+        }
+
+        throw new StoreUnavailableException(FormattableString.Invariant(
+            $"The {_with.Store.Kind} store dated a lease {clock.GetElapsedTime(clock.GetTimestamp(), grant.AnchoredAt).TotalSeconds:+0.###;-0.###} s from now, so it uses another clock than the candidate. Create the store with BootClock.Instance."));
+    }
+
     /// <summary>The node as it stands now, with all that it knows of the seat.</summary>
     private Candidacy Present()
     {
@@ -105,9 +124,9 @@ internal sealed class Campaign
         // After it can be told itself, so that nothing is missed in between.
         candidacy.SawToken(_observer.HighestTerm);
         if (_observer.LastHeld is { } held)
-            candidacy.Saw(held);
+            candidacy.Saw(_with.StoreTime.ToStore(held));
         // The last one may have heard of renewals beside a watch that was broken.
-        candidacy.Remember([.. _observer.KnownTerms, .. before?.KnownTerms ?? []]);
+        candidacy.Remember([.. _observer.KnownTerms.Select(_with.StoreTime.ToStore), .. before?.KnownTerms ?? []]);
         return candidacy;
     }
 }

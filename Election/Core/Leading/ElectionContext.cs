@@ -34,6 +34,8 @@ internal sealed class ElectionContext
 
     public IElectionStore Store { get; }
 
+    public StoreTime StoreTime => new(Store, Clock);
+
     public LeadershipTimes Times { get; }
 
     public TimeProvider Clock { get; }

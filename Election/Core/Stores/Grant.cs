@@ -7,6 +7,7 @@ namespace AspireElection;
 /// <param name="AnchoredAt">
 /// Timestamp of the store's <see cref="TimeProvider"/> at which the request was <em>sent</em> that the store
 /// confirmed; after a wait in line, the first request sent after the grant. A slow success does not stretch trust.
+/// A store outside this library must use <see cref="Timing.BootClock.Instance"/>.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Grant(Term Term, long AnchoredAt)
@@ -16,4 +17,7 @@ public sealed record Grant(Term Term, long AnchoredAt)
     /// store tells it to observers alone.
     /// </summary>
     public bool? GivenBack { get; init; }
+
+    /// <summary>The time since the previous leader's session ended without a release, if the store witnessed that.</summary>
+    internal TimeSpan? SinceSessionEnded { get; init; }
 }

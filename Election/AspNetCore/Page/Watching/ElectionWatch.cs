@@ -79,7 +79,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
                 {
                     heard = true;
                     var leader = Picture.Leader?.Term;
-                    Take(p => p.With(sighting, clock), ref _seatTrouble, ref _seatSeen);
+                    Take(p => p.With(new StoreTime(store, clock).FromStore(sighting), clock), ref _seatTrouble, ref _seatSeen);
                     if (Picture.Leader?.Term != leader)
                         _leaderChanged.Raise();
                     limit.CancelAfter(UntilOverdue());

@@ -13,7 +13,7 @@ namespace AspireElection.Stores.InProcess;
 /// <param name="dropped">
 /// Called with the election's name for each sighting that an observer lost because it was slow; must not block.
 /// </param>
-public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null) : IElectionStore
+public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null) : IElectionStore, IStoreClock
 {
     /// <summary>Elections within one process.</summary>
     public InProcessStore()
@@ -26,6 +26,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
 
     /// <inheritdoc/>
     public string Kind => "memory";
+
+    TimeProvider IStoreClock.Clock => clock;
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

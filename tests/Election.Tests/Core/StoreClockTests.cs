@@ -1,0 +1,70 @@
+using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Simulation;
+using AspireElection.Timing;
+
+namespace AspireElection.Tests.Core;
+
+/// <summary>A store whose <see cref="TimeProvider"/> is not the candidate's.</summary>
+public sealed class StoreClockTests
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(1)]
+    public async Task Leader_and_follower_count_the_configured_lease_on_their_own_clock(int hours)
+    {
+        await using var store = new InProcessStore(new OtherClock { Shift = TimeSpan.FromHours(hours) });
+        await using var leader = await StartAsync(store, "a");
+        await Wait.UntilAsync(() => leader.IsLeader, "a leads");
+        await using var follower = await StartAsync(store, "b");
+        await Wait.UntilAsync(() => follower.Leader is not null, "b sees the leader");
+
+        Assert.InRange(leader.Leadership!.TrustLeft, s_lease / 3, s_lease * 0.9);
+        Assert.InRange(follower.Snapshot().LeaseRemaining, s_lease / 3, s_lease * 1.01);
+        await leader.StopAsync();
+        await Wait.UntilAsync(() => follower.IsLeader, "b leads");
+    }
+
+    [Fact]
+    public async Task A_suspend_that_only_the_candidates_clock_counts_does_not_extend_the_trust_window()
+    {
+        var (storeClock, own) = (new OtherClock(), new OtherClock());
+        await using var store = new InProcessStore(storeClock);
+        var time = new StoreTime(store, own);
+        var requested = time.Now;
+        var grant = new Grant(new Term("shop", new CandidateId("a", "1"), 1), storeClock.GetTimestamp());
+        own.Shift = TimeSpan.FromHours(1);
+        Assert.True(own.GetElapsedTime(time.FromStore(grant, requested).AnchoredAt) > TimeSpan.FromMinutes(59));
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(1)]
+    public async Task A_wrapped_store_with_another_clock_is_refused_with_advice(int hours)
+    {
+        await using var store = new InterceptedStore(new InProcessStore(new OtherClock { Shift = TimeSpan.FromHours(hours) }));
+        var log = new KeptLog();
+        await using var node = new Candidate("shop", store, new ElectionOptions { LeaseDuration = s_lease }, log);
+        await node.StartAsync();
+        await Wait.UntilAsync(() => string.Concat(log.Lines).Contains("Create the store with BootClock.Instance", StringComparison.Ordinal), "the advice");
+        Assert.False(node.IsLeader);
+    }
+
+    private static async Task<Candidate> StartAsync(IElectionStore store, string id)
+    {
+        var node = new Candidate("shop", store, new ElectionOptions { NodeId = id, LeaseDuration = s_lease });
+        await node.StartAsync();
+        return node;
+    }
+
+    /// <summary>Differs from the candidate's clock in both origin and frequency.</summary>
+    private sealed class OtherClock : TimeProvider
+    {
+        public TimeSpan Shift { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => (BootClock.Instance.GetElapsedTime(0) + Shift).Ticks;
+    }
+}
