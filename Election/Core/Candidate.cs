@@ -67,7 +67,8 @@ public sealed partial class Candidate : IAsyncDisposable, INode
         _priority = options.Priority;
         // In simulated time nobody dies.
         _replacesDead = options is { ReplacesDeadAtOnce: true, Observer: false } && purpose != CandidatePurpose.WarmUp && threads == ElectionThreads.OfProcess && OutlivesProcesses(store);
-        _replacesDisconnected = options.ReplacesDisconnectedAtOnce && store.Kind == "redis";
+        _replacesDisconnected = (options.FailoverOnDisconnect ?? options.ReplacesDisconnectedAtOnce) && store.Kind == "redis";
+        _waitsForExpiry = options.FailoverOnDisconnect == false;
         Id = CandidateId.New(options.NodeId, options.InstanceId, random, _replacesDead ? LifeSocket.Name : null);
         var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted: purpose != CandidatePurpose.Application);
         IsForMigrations = purpose == CandidatePurpose.Migrations;

@@ -87,12 +87,28 @@ public sealed class ElectionOptions
     public bool ReplacesDeadAtOnce { get; set; } = true;
 
     /// <summary>
-    /// Whether a leader whose connection to the server has closed is replaced at once, on whatever machine it was: within a fraction of a second instead of its lease.
-    /// Redis alone; PostgreSQL does so by nature, and the other stores take no notice. It promises less than the lease: a leader ends with its
-    /// connection, and where the server sees that close while the leader is cut off and does not, two lead until the old one's trust ends. It costs a
-    /// connection and a thread for each election that a node leads, and ten requests a second by the first in line. The same on every node. Default false.
+    /// On Redis, whether a leader is replaced as soon as its connection closes. Other stores ignore it, and
+    /// <see cref="FailoverOnDisconnect"/>, which explains the trade-off, overrides it. Default false.
     /// </summary>
     public bool ReplacesDisconnectedAtOnce { get; set; }
+
+    /// <summary>
+    /// Whether a leader is replaced as soon as the server sees its connection close, instead of after its lease expires.
+    /// The default, null, means true on PostgreSQL and <see cref="ReplacesDisconnectedAtOnce"/> on Redis. Other stores
+    /// always wait for the lease. Set the same value on every node.
+    /// </summary>
+    /// <remarks>
+    /// <para>
+    /// With true, a crashed leader is replaced within a fraction of a second. But if a proxy or an administrator closes
+    /// the connection of a leader that is cut off, there are two leaders until its trust window ends. On Redis, true
+    /// also costs a connection and a thread per led election, and ten requests per second from the next candidate.
+    /// </para>
+    /// <para>
+    /// With false, no connection fault can cause two leaders. On PostgreSQL, a crashed leader is then replaced after one
+    /// lease duration, and a frozen or cut-off one after at most two. A planned handover is immediate either way.
+    /// </para>
+    /// </remarks>
+    public bool? FailoverOnDisconnect { get; set; }
 
     /// <summary>
     /// Whether metrics tell elections apart (<c>election.name</c>). Without it all elections of a node in a store share one

@@ -23,7 +23,27 @@ public static class PostgresElectionExtensions
     {
         ArgumentNullException.ThrowIfNull(election);
         PostgresStore.CheckLockSessions(lockSessions);
-        return Share(election, dataSource, null, services => dataSource ?? services.GetRequiredService<NpgsqlDataSource>());
+        return UseDataSource(election, dataSource, new PostgresStoreOptions());
+    }
+
+    /// <summary>Elects through the host's <see cref="NpgsqlDataSource"/>, with options for the store.</summary>
+    /// <param name="election">The election.</param>
+    /// <param name="configure">Sets the options. It is called immediately.</param>
+    /// <exception cref="ArgumentNullException">An argument is null.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static ElectionBuilder UsePostgres(this ElectionBuilder election, Action<PostgresStoreOptions> configure) =>
+        UseDataSource(election, null, Configure(configure));
+
+    /// <summary>Elects through an existing data source, with options for the store.</summary>
+    /// <param name="election">The election.</param>
+    /// <param name="dataSource">The data source. The host does not dispose it.</param>
+    /// <param name="configure">Sets the options. It is called immediately.</param>
+    /// <exception cref="ArgumentNullException">An argument is null.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static ElectionBuilder UsePostgres(this ElectionBuilder election, NpgsqlDataSource dataSource, Action<PostgresStoreOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(dataSource);
+        return UseDataSource(election, dataSource, Configure(configure));
     }
 
     /// <summary>Elects through PostgreSQL, by the name of a data source or of a connection string.</summary>
@@ -32,13 +52,39 @@ public static class PostgresElectionExtensions
     /// The key under which the host has an <see cref="NpgsqlDataSource"/>; else the name of a connection string in its configuration
     /// (<c>ConnectionStrings:name</c>), for which a data source is made and ended with the host.
     /// </param>
-    public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name) => election.UsePostgres(name, null);
+    public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name) => UseName(election, name, new PostgresStoreOptions());
 
-    /// <summary>The same, with the tables in a schema of their own.</summary>
+    /// <summary>Elects through a named data source or connection string, with the tables in a separate schema.</summary>
     /// <param name="election">The election.</param>
-    /// <param name="name">As above.</param>
-    /// <param name="schema"><see cref="PostgresStore.Schema"/>.</param>
-    public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name, string? schema)
+    /// <param name="name">The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.</param>
+    /// <param name="schema">See <see cref="PostgresStoreOptions.Schema"/>.</param>
+    public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name, string? schema) =>
+        UseName(election, name, new PostgresStoreOptions { Schema = schema });
+
+    /// <summary>Elects through a named data source or connection string, with options for the store.</summary>
+    /// <param name="election">The election.</param>
+    /// <param name="name">The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.</param>
+    /// <param name="configure">Sets the options. It is called immediately.</param>
+    /// <exception cref="ArgumentException">An argument is null, or <paramref name="name"/> is empty.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name, Action<PostgresStoreOptions> configure) =>
+        UseName(election, name, Configure(configure));
+
+    private static PostgresStoreOptions Configure(Action<PostgresStoreOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        var options = new PostgresStoreOptions();
+        configure(options);
+        return options;
+    }
+
+    private static ElectionBuilder UseDataSource(ElectionBuilder election, NpgsqlDataSource? dataSource, PostgresStoreOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(election);
+        return Share(election, dataSource, options, services => dataSource ?? services.GetRequiredService<NpgsqlDataSource>());
+    }
+
+    private static ElectionBuilder UseName(ElectionBuilder election, string name, PostgresStoreOptions options)
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -49,13 +95,16 @@ public static class PostgresElectionExtensions
                 $"This host has neither an {nameof(NpgsqlDataSource)} with the key {ForeignText.Name(name)} nor a connection string of that name (ConnectionStrings:NAME).")));
         election.Services.AddKeyedSingleton(election.Election, new ElectionDatabase(
             services => services.GetKeyedService<NpgsqlDataSource>(name) ?? services.GetRequiredKeyedService<NpgsqlDataSource>(own)));
-        return Share(election, name, schema, services => services.GetRequiredKeyedService<ElectionDatabase>(election.Election).Find(services));
+        return Share(election, name, options, services => services.GetRequiredKeyedService<ElectionDatabase>(election.Election).Find(services));
     }
 
-    private static ElectionBuilder Share(ElectionBuilder election, object? database, string? schema, Func<IServiceProvider, NpgsqlDataSource> find)
+    private static ElectionBuilder Share(
+        ElectionBuilder election, object? database, PostgresStoreOptions options, Func<IServiceProvider, NpgsqlDataSource> find)
     {
-        var shared = (typeof(PostgresStore), database, schema);
-        election.Services.TryAddKeyedSingleton(shared, (services, _) => new PostgresStore(find(services), BootClock.Instance) { Schema = schema });
+        var (schema, behindSessionPooler) = (options.Schema, options.BehindSessionPooler);
+        var shared = (typeof(PostgresStore), database, schema, behindSessionPooler);
+        election.Services.TryAddKeyedSingleton(shared, (services, _) =>
+            new PostgresStore(find(services), BootClock.Instance) { Schema = schema, BehindSessionPooler = behindSessionPooler });
         return election.UseStore(services => services.GetRequiredKeyedService<PostgresStore>(shared));
     }
 }

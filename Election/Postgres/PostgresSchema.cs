@@ -1,4 +1,3 @@
-using System.Globalization;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
@@ -7,7 +6,7 @@ namespace AspireElection.Stores.Postgres;
 /// The tables of all elections, created on demand in the first schema of the user's search path. Where they exist
 /// already, no right to create anything is needed.
 /// </summary>
-internal sealed class PostgresSchema(ConnectionSettings settings, PostgresErrors errors)
+internal sealed class PostgresSchema(StoreConnections connections, PostgresErrors errors)
 {
     public const string Register = """
         election_waiters (
@@ -61,13 +60,20 @@ internal sealed class PostgresSchema(ConnectionSettings settings, PostgresErrors
             return found;
         try
         {
-            // Only where it is missing: to ask for it takes a right on the database.
-            var own = settings.Schema is { } name && !found.HasPlace ? $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(name)};" : null;
-            // IF NOT EXISTS alone is no guard: two that create the same table at one time meet in the catalog (23505).
-            var guard = string.Create(CultureInfo.InvariantCulture, $"SELECT pg_advisory_xact_lock({SeatKey.OfSchema})");
-            // One round trip: inside a transaction the server would bear the silence of a frozen leader for ever.
-            // Without waiting for a standby: one that is away must not keep everybody from leading.
-            await using var create = new NpgsqlCommand($"{guard}, set_config('synchronous_commit', 'local', true); {own}{Create}", connection) { CommandTimeout = SecondsToCreate };
+            await using var create = connection.Batch(
+            [
+                .. connections.Schema is { } schema ? [SearchPath(schema, isLocal: true)] : Array.Empty<NpgsqlBatchCommand>(),
+                // IF NOT EXISTS is not enough: concurrent creators collide in the catalog (23505).
+                // The commit does not wait for a standby, whose outage must not prevent the election.
+                Sql.Of("SELECT pg_advisory_xact_lock($1), set_config('synchronous_commit', 'local', true)", SeatKey.OfSchema),
+                // Even with IF NOT EXISTS, creating a schema requires a permission on the database.
+                .. connections.Schema is { } missing && !found.HasPlace
+                    ? [new($"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(missing)}")]
+                    : Array.Empty<NpgsqlBatchCommand>(),
+                .. Create.Split(';').Select(statement => new NpgsqlBatchCommand(statement)),
+            ]);
+            create.Timeout = SecondsToCreate;
+            // One round trip, because the server would wait forever for a frozen client inside an open transaction.
             await create.ExecuteNonQueryAsync(cancellationToken);
         }
         catch (PostgresException exception) when (found.Suffice && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
@@ -78,8 +84,23 @@ internal sealed class PostgresSchema(ConnectionSettings settings, PostgresErrors
         return await LookAsync(connection, cancellationToken);
     }
 
+    /// <summary>Runs statements in the election's schema, without changing the search path beyond their transaction.</summary>
+    public async Task<List<T>> QueryAsync<T>(
+        NpgsqlConnection connection, NpgsqlBatchCommand[] statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
+    {
+        if (connections.Schema is not { } schema)
+            return await connection.QueryAsync(statements, row, cancellationToken);
+        await using var batch = connection.Batch([SearchPath(schema, isLocal: true), .. statements]);
+        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+        await reader.NextResultAsync(cancellationToken);
+        return await reader.RowsAsync(row, cancellationToken);
+    }
+
+    public static NpgsqlBatchCommand SearchPath(string schema, bool isLocal) =>
+        Sql.Of("SELECT set_config('search_path', $1, $2)", Sql.Quoted(schema), isLocal);
+
     private async Task<Tables> LookAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
-        (await connection.QueryAsync([new(Present)], Read, cancellationToken))[0];
+        (await QueryAsync(connection, [new(Present)], Read, cancellationToken))[0];
 
     private Tables Read(NpgsqlDataReader row)
     {
@@ -87,7 +108,7 @@ internal sealed class PostgresSchema(ConnectionSettings settings, PostgresErrors
         if (row[1] is true)
             throw errors.Unfit("the table election_marker is not UNLOGGED, and nobody would notice a crash; as its owner: ALTER TABLE election_marker SET UNLOGGED");
         if (row[3] is string foreign)
-            throw errors.Unfit($"the table {foreign} is there already and is not the election's; rename it, or give the election a schema of its own (Search Path in the connection string, or PostgresStore.Schema)");
+            throw errors.Unfit($"the table {foreign} exists and does not belong to the election; rename it, or give the election a separate schema (Search Path in the connection string, or the store's Schema option)");
         errors.Schema = row[4] as string;
         return new Tables(row.GetBoolean(0), row.GetBoolean(2), row[4] is string, row[5] as string);
     }

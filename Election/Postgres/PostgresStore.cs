@@ -14,12 +14,13 @@ namespace AspireElection.Stores.Postgres;
 /// The tables (<c>election_terms</c>, <c>election_marker</c>, <c>election_waiters</c>, <c>node_records</c>, <c>election_ledger</c>,
 /// <c>election_ledger_fence</c>, <c>election_log</c>) are created in <see cref="Schema"/>; elections in two schemas know nothing of each other.
 /// </remarks>
-public sealed class PostgresStore : IElectionStore, IDatabaseStore
+public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
 {
     private const int MostLockSessions = 64;
 
     private readonly NpgsqlDataSource? _own;
-    private readonly ConnectionSettings _settings;
+    private readonly TimeProvider _clock;
+    private readonly StoreConnections _connections;
     private readonly PooledStatements _pool;
     private readonly PostgresSeats _seats;
     private readonly PostgresMembership _membership;
@@ -38,37 +39,35 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore
     /// <param name="clock">A clock that goes on while the host is suspended; trust is counted on it.</param>
     /// <exception cref="ArgumentException">The string is no Npgsql connection string.</exception>
     public PostgresStore(string connectionString, TimeProvider clock)
-        : this(NpgsqlDataSource.Create(connectionString), clock) => _own = _settings.Source;
+        : this(NpgsqlDataSource.Create(connectionString), clock) => _own = _connections.Source;
 
     /// <summary>
-    /// Elections in the database of an existing data source, which is not disposed with the store. Sessions of the
-    /// store's own take over its host, credentials (also from a password provider) and certificate callbacks.
+    /// Elects in the database of an existing data source, which is not disposed with the store. The store's dedicated
+    /// sessions use its hosts, credentials, certificates and connection initializer, and always connect to the primary.
     /// </summary>
     /// <param name="dataSource">Where to find the server.</param>
     /// <param name="clock">A clock that goes on while the host is suspended; trust is counted on it.</param>
     public PostgresStore(NpgsqlDataSource dataSource, TimeProvider clock)
     {
         ArgumentNullException.ThrowIfNull(dataSource);
-        _settings = new ConnectionSettings(dataSource);
         var errors = new PostgresErrors(dataSource.ConnectionString);
-        var schema = new PostgresSchema(_settings, errors);
+        _clock = clock;
+        _connections = new StoreConnections(dataSource, errors, clock);
+        var schema = new PostgresSchema(_connections, errors);
         var standing = new StandingMembers(clock);
-        _pool = new PooledStatements(_settings, schema, errors, clock);
+        _pool = new PooledStatements(_connections, schema, errors, clock);
         _membership = new PostgresMembership(_pool, standing);
         _ledger = new PostgresLedger(_pool);
-        _observation = new PostgresObservation(() => new ListeningSession(_settings, schema, clock), errors, clock, ElectionThreads.OfProcess);
+        _observation = new PostgresObservation(() => new ListeningSession(_connections, schema, errors, clock), errors, clock, ElectionThreads.OfProcess);
         _observers = new Observations(Kind, _observation.WatchOf);
-        _seats = new PostgresSeats(new SeatServer(_settings, schema, _pool, _observation, standing, errors, clock), errors, clock, ElectionThreads.OfProcess);
+        _seats = new PostgresSeats(new SeatServer(_connections, schema, _pool, _observation, standing, errors, clock), errors, clock, ElectionThreads.OfProcess);
     }
 
-    /// <summary>
-    /// Declares that a pooler between here and the server keeps a server session for as long as the client's (session
-    /// mode). Without it any pooler is refused; in transaction mode it is refused always. Default false.
-    /// </summary>
-    public bool BehindSessionPooler { get => _settings.BehindSessionPooler; init => _settings.BehindSessionPooler = value; }
+    /// <inheritdoc cref="PostgresStoreOptions.BehindSessionPooler"/>
+    public bool BehindSessionPooler { get => _connections.BehindSessionPooler; init => _connections.BehindSessionPooler = value; }
 
-    /// <summary>The schema of the tables, created if the user may. Default null: the first of the user's search path.</summary>
-    public string? Schema { get => _settings.Schema; init => _settings.Schema = value; }
+    /// <inheritdoc cref="PostgresStoreOptions.Schema"/>
+    public string? Schema { get => _connections.Schema; init => _connections.Schema = value; }
 
     /// <summary>Has no effect: all elections of a store share its sessions. 0 to 64; default 0.</summary>
     /// <exception cref="ArgumentOutOfRangeException">Below 0 or above 64.</exception>
@@ -76,6 +75,8 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore
 
     /// <inheritdoc/>
     public string Kind => "postgres";
+
+    TimeProvider IStoreClock.Clock => _clock;
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -170,12 +171,13 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore
         await _seats.DisposeAsync();
         await _observation.DisposeAsync();
         _pool.Dispose();
+        _connections.Dispose();
         if (_own is not null)
             await _own.DisposeAsync();
     }
 
     async Task<DatabaseCreation?> IDatabaseStore.CreateIfMissingAsync(StoreUnavailableException failure, CancellationToken cancellationToken) =>
-        failure.InnerException is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } ? await MissingDatabase.CreateAsync(_settings.Source, cancellationToken) : null;
+        failure.InnerException is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } ? await MissingDatabase.CreateAsync(_connections.Source, cancellationToken) : null;
 
     internal static int CheckLockSessions(int lockSessions)
     {

@@ -83,7 +83,7 @@ internal sealed class SettingsReader
         options.NodeTimeout = Duration(SettingsTable.NodeTimeout);
         options.Observer = Bool(SettingsTable.Observer) ?? false;
         options.ReplacesDeadAtOnce = Bool(SettingsTable.ReplaceDead) ?? true;
-        options.ReplacesDisconnectedAtOnce = Bool(SettingsTable.ReplaceDisconnected) ?? false;
+        options.FailoverOnDisconnect = Bool(SettingsTable.ReplaceDisconnected);
         var wrong = ElectionOptionsValidator.Problems(LockName, options).ToLookup(p => _given[SettingOf(p)] is not null);
         foreach (var problem in wrong[true])
             Add(problem);

@@ -37,8 +37,8 @@ internal static class SettingsTable
     public static readonly Setting ReplaceDead = new("--replace-dead", "REPLACE_DEAD", "true",
         "false: a leader of this machine whose process has ended is replaced after its lease, not at once");
 
-    public static readonly Setting ReplaceDisconnected = new("--replace-disconnected", "REPLACE_DISCONNECTED", "false",
-        "true: on Redis, a leader on any machine whose connection has closed is replaced at once");
+    public static readonly Setting ReplaceDisconnected = new("--replace-disconnected", "REPLACE_DISCONNECTED", "true on PostgreSQL",
+        "on Redis and PostgreSQL, true: replace a leader when its connection closes; false: wait for its lease");
 
     public static readonly Setting StatusLine = new("--status-line", "STATUS_LINE", "true at a terminal",
         "true: a status line a second");

@@ -60,6 +60,6 @@ internal sealed class WorkerSettings
         options.NodeTimeout = Election.NodeTimeout;
         options.Observer = Election.Observer;
         options.ReplacesDeadAtOnce = Election.ReplacesDeadAtOnce;
-        options.ReplacesDisconnectedAtOnce = Election.ReplacesDisconnectedAtOnce;
+        options.FailoverOnDisconnect = Election.FailoverOnDisconnect;
     }
 }

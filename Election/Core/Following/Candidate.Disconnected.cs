@@ -2,12 +2,15 @@ using AspireElection.Telemetry;
 
 namespace AspireElection;
 
-/// <content>Where <see cref="ElectionOptions.ReplacesDisconnectedAtOnce"/> is on: what a store tells of the connection with which a term ends.</content>
+/// <content>What a closed connection means for a term; see <see cref="ElectionOptions.FailoverOnDisconnect"/>.</content>
 public sealed partial class Candidate
 {
     private readonly bool _replacesDisconnected;
+    private readonly bool _waitsForExpiry;
 
-    private string Promise => _replacesDisconnected ? $"{Store.Promise}; but two lead while the server alone sees a leader's connection closed" : Store.Promise;
+    private string Promise => _replacesDisconnected || (Store.Kind == "postgres" && !_waitsForExpiry)
+        ? $"{Store.Promise}; two leaders are possible if the server sees a leader's connection close and the leader does not (set FailoverOnDisconnect to false to prevent this)"
+        : Store.Promise;
 
     void INode.Disconnected(Term term)
     {

@@ -35,7 +35,7 @@ internal sealed class TermRecording(
         {
             var facts = await ReadFactsAsync();
             if (facts.ToTransition() is { IsUnplanned: true } unplanned)
-                ElectionLog.TookOver(logger, unplanned.PreviousNode!, unplanned.EndingInWords, held.Term.Candidate.NodeId, held.Term.Election, held.Token, unplanned.GapInWords);
+                LogFailover(unplanned);
             if (!awaitsJobs || !_jobs.Task.IsCompleted)
                 await AppendAsync(facts);
             if (!awaitsJobs)
@@ -58,6 +58,15 @@ internal sealed class TermRecording(
         {
             ElectionLog.HistoryNotWritten(logger, held.Term.Election, held.Token, exception);
         }
+    }
+
+    private void LogFailover(Transition transition)
+    {
+        // A session's end does not show whether its leader crashed or had been frozen, so the time counts from that end.
+        var (ending, gap) = held.Succession.SinceSessionEnded is { } since
+            ? ("lost its database session", FormattableString.Invariant($"{since.TotalSeconds:0.00} s after that"))
+            : (transition.EndingInWords, transition.GapInWords);
+        ElectionLog.TookOver(logger, transition.PreviousNode!, ending, held.Term.Candidate.NodeId, held.Term.Election, held.Token, gap);
     }
 
     private async Task<TransitionFacts> ReadFactsAsync()

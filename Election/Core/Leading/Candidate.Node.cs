@@ -67,6 +67,7 @@ public sealed partial class Candidate
         {
             RetryPeriod = Times.RetryPeriod,
             ReplacesDisconnected = _replacesDisconnected,
+            WaitsForExpiry = _waitsForExpiry,
             IsForMigrations = IsForMigrations,
         };
     }

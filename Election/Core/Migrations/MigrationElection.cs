@@ -40,6 +40,8 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             DrainLimit = context.Times.DrainLimit,
             NodeTimeout = options.NodeTimeout,
             ReplacesDeadAtOnce = options.ReplacesDeadAtOnce,
+            // Only the stricter choice carries over: a Redis connection reset should not interrupt a migration.
+            FailoverOnDisconnect = options.FailoverOnDisconnect == false ? false : null,
         };
         return new Candidate(name, context.Store, own, new WarningsOnly(context.Logger), context.Clock, context.Threads, context.Random, CandidatePurpose.Migrations);
     }

@@ -58,8 +58,11 @@ public sealed class Candidacy
     /// <summary>How often the store looks where it cannot be told. At most the lease; default a fifth of it.</summary>
     public TimeSpan RetryPeriod { get => field > TimeSpan.Zero ? field : LeaseDuration / 5; init; }
 
-    /// <summary>See <see cref="ElectionOptions.ReplacesDisconnectedAtOnce"/>.</summary>
+    /// <summary>See <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
     internal bool ReplacesDisconnected { get; init; }
+
+    /// <summary>Whether an unreleased lease must expire first, even if the store sees that its holder has disconnected.</summary>
+    internal bool WaitsForExpiry { get; init; }
 
     /// <summary>Whether this is a request for the migration lease of another election.</summary>
     internal bool IsForMigrations { get; init; }

@@ -1,3 +1,4 @@
+using AspireElection.Timing;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
@@ -13,12 +14,14 @@ internal static class MissingDatabase
     {
         await using var template = source.CreateConnection();
         var name = template.Database;
-        var settings = new NpgsqlConnectionStringBuilder(source.ConnectionString) { Database = MaintenanceDatabase, Pooling = false, Multiplexing = false, Enlist = false };
+        var errors = new PostgresErrors(source.ConnectionString);
+        // The application's connection initializer is written for its own database.
+        using var copies = new DataSourceCopies(source, runsInitializer: false);
+        using var locator = new PrimaryLocator(copies, errors, BootClock.Instance);
         try
         {
-            // Cloning passes on the password, which the data source hides in its connection string.
-            await using var connection = await template.CloneWithAsync(settings.ConnectionString, cancellationToken);
-            await connection.OpenAsync(cancellationToken);
+            await using var connection = (await locator.ConnectAsync(
+                settings => settings.Database = MaintenanceDatabase, PrimaryLocator.LongestPatience, cancellationToken)).Connection;
             await connection.RunAsync([new($"CREATE DATABASE {Sql.Quoted(name)}")], cancellationToken);
             return new DatabaseCreation(name, ByThisNode: true);
         }
@@ -28,7 +31,7 @@ internal static class MissingDatabase
         }
         catch (PostgresException refused)
         {
-            throw new PostgresErrors(source.ConnectionString).Unfit(
+            throw errors.Unfit(
                 $"the database does not exist, and creating it failed: {refused.MessageText} ({refused.SqlState}); create it, or grant the user CREATEDB");
         }
     }

@@ -2,42 +2,32 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>What is no seat goes through the user's pool: members and ledger.</summary>
-internal sealed class PooledStatements(ConnectionSettings settings, PostgresSchema schema, PostgresErrors errors, TimeProvider clock) : IDisposable
+/// <summary>
+/// Runs the statements of the membership and the ledger on pooled connections. Every setting that they need ends with
+/// their transaction, because the application or another client of a pooler gets the connection next.
+/// </summary>
+internal sealed class PooledStatements(StoreConnections connections, PostgresSchema schema, PostgresErrors errors, TimeProvider clock)
+    : IDisposable
 {
     private static readonly TimeSpan WayFor = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>So many run at once: hundreds of elections must not take a connection each.</summary>
-    private readonly SemaphoreSlim _few = new(4);
+    private readonly SemaphoreSlim _slots = new(StoreConnections.PoolSize);
     private volatile bool _hasTables;
     private volatile Task _way = Task.CompletedTask;
 
-    /// <summary>Hundreds of seats were just taken, and more may follow: what their leaders have to write would take the server from those.</summary>
+    /// <summary>Delays statements after hundreds of leases were acquired, so that they do not slow the next batch.</summary>
     public void MakeWay() => _way = Task.Delay(WayFor, clock);
 
-    /// <summary>The rows of the answer. The statements are asked for when the connection is there, and anew for each repeat.</summary>
+    /// <summary>Returns the rows of the result. The statements are created after connecting, and again for each retry.</summary>
     public async Task<List<T>> QueryAsync<T>(Func<NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
     {
         await _way.WaitAsync(cancellationToken);
         for (var repeated = 0; ; repeated++)
         {
-            await _few.WaitAsync(cancellationToken);
+            await _slots.WaitAsync(cancellationToken);
             try
             {
-                await using var connection = await settings.Source.OpenConnectionAsync(cancellationToken);
-                // The pool takes it back.
-                if (settings.Schema is { } own)
-                    await connection.RunAsync([Sql.Of("SELECT set_config('search_path', $1, false)", Sql.Quoted(own))], cancellationToken);
-                if (!_hasTables)
-                    await schema.EnsureAsync(connection, cancellationToken);
-                _hasTables = true;
-                var isAlone = false;
-                // What the server says where it gave up waiting for its standbys, and kept the write.
-                connection.Notice += (_, told) => isAlone |= told.Notice.Routine == "SyncRepWaitForLSN";
-                var rows = await connection.QueryAsync(statements(), row, cancellationToken);
-                return isAlone
-                    ? throw errors.Unfit("the write waits for a synchronous standby that is away; bring it back, or take it out of synchronous_standby_names")
-                    : rows;
+                return await connections.UsePooledAsync(QueryOnAsync, cancellationToken);
             }
             catch (PostgresException exception) when (repeated == 0 && exception.SqlState == PostgresErrorCodes.UndefinedTable)
             {
@@ -45,7 +35,7 @@ internal sealed class PooledStatements(ConnectionSettings settings, PostgresSche
             }
             catch (PostgresException exception) when (PostgresErrors.AskToRepeat(exception, repeated) || (repeated == 0 && exception.SqlState == PostgresErrorCodes.IdleSessionTimeout))
             {
-                // Nothing was done. The server ends a session of the pool where the user's role bears little silence.
+                // Nothing was written. A role's idle_session_timeout also ends sessions that rest in the pool.
             }
             catch (Exception exception) when (PostgresErrors.AreOfServer(exception))
             {
@@ -53,12 +43,26 @@ internal sealed class PooledStatements(ConnectionSettings settings, PostgresSche
             }
             finally
             {
-                _few.Release();
+                _slots.Release();
             }
+        }
+
+        async Task<List<T>> QueryOnAsync(NpgsqlConnection connection)
+        {
+            if (!_hasTables)
+                await schema.EnsureAsync(connection, cancellationToken);
+            _hasTables = true;
+            var isUnreplicated = false;
+            // The server sends this notice when a commit stops waiting for its standbys. The write is kept locally.
+            connection.Notice += (_, e) => isUnreplicated |= e.Notice.Routine == "SyncRepWaitForLSN";
+            var rows = await schema.QueryAsync(connection, statements(), row, cancellationToken);
+            return isUnreplicated
+                ? throw errors.Unfit("the write waits for a synchronous standby that is unavailable; restore it, or remove it from synchronous_standby_names")
+                : rows;
         }
     }
 
     public Task RunAsync(Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken) => QueryAsync(statements, _ => true, cancellationToken);
 
-    public void Dispose() => _few.Dispose();
+    public void Dispose() => _slots.Dispose();
 }

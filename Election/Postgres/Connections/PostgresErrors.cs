@@ -1,13 +1,14 @@
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>What went wrong at the server, in one line for people and without the password.</summary>
+/// <summary>Describes a failure in one line: the server, its own message, and what to do. Never includes the password.</summary>
 internal sealed class PostgresErrors
 {
     private const int MostRepeats = 20;
-    private const string NobodyLocks = "nobody keeps the tables of the election locked (pg_locks)";
+    private const string CheckLocks = "whether another session has locked the election's tables (pg_locks)";
 
     private readonly string _server;
     private readonly string _user;
@@ -21,65 +22,87 @@ internal sealed class PostgresErrors
         _server = $"postgres at {place}, database '{settings.Database ?? settings.Username}', user '{settings.Username}'";
     }
 
-    /// <summary>Where the tables are to be made; null where the search path leads nowhere, or before anybody has looked.</summary>
+    /// <summary>The schema in which tables would be created; null if the search path names none or was not read yet.</summary>
     public string? Schema { get; set; }
 
-    /// <summary>Where a role asks for more isolation than the default, the server refuses a statement that met another one. Nothing of it was done.</summary>
+    /// <summary>Whether the server rolled back a statement because of a conflict, as it does at higher isolation levels.</summary>
     public static bool AskToRepeat(PostgresException refused, int repeated) =>
         repeated < MostRepeats && refused.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected;
 
-    /// <summary>Whether the same statement may well succeed in a moment.</summary>
+    /// <summary>Whether the same statement is likely to succeed in a moment.</summary>
     public static bool IsTransient(Exception exception) => exception is PostgresException refused &&
         (AskToRepeat(refused, 0) || refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.UndefinedTable);
 
-    /// <summary>Whether the server or the connection to it is to blame, rather than a caller or this code.</summary>
+    /// <summary>Whether the server or the connection failed, as opposed to the caller or this code.</summary>
     public static bool AreOfServer(Exception exception) =>
         exception is NpgsqlException or SocketException or IOException or TimeoutException;
 
-    public StoreUnavailableException Unavailable(Exception exception) => new(Line(Found(exception)), exception);
+    /// <summary>Whether the host may no longer be the primary.</summary>
+    public static bool SuggestsFailover(NpgsqlException exception) => exception is not PostgresException refused ||
+        refused.SqlState is PostgresErrorCodes.ReadOnlySqlTransaction or PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown;
+
+    public StoreUnavailableException Unavailable(Exception exception) => new(Line(Describe(exception)), exception);
 
     public Exception ForPeople(Exception exception) => AreOfServer(exception) ? Unavailable(exception) : exception;
 
     public StoreUnavailableException Unfit(string found) => new(Line(found));
 
+    /// <summary>Reports each host's failure. The inner exception is a server's own error, if there is one.</summary>
+    public StoreUnavailableException NoPrimary(IReadOnlyDictionary<string, Exception> failures)
+    {
+        var hosts = failures.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => $"[{f.Key}] {Describe(f.Value)}");
+        return new(Line($"no host is a usable primary. {string.Join(". ", hosts)}"), failures.Values.MaxBy(f => f is PostgresException));
+    }
+
+    private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd().TrimEnd('.');
+
+    private static IEnumerable<Exception> Causes(Exception exception)
+    {
+        for (var cause = exception; cause is not null; cause = cause.InnerException)
+            yield return cause;
+    }
+
     private string Line(string found) => $"{_server}: {found}";
 
-    private string Found(Exception exception) => exception switch
+    private string Describe(Exception exception)
     {
-        PostgresException refused => $"{Meaning(refused)} ({refused.SqlState})",
-        _ when exception.InnerException is SocketException socket => NoAnswer(socket),
-        SocketException socket => NoAnswer(socket),
-        TimeoutException or { InnerException: TimeoutException } =>
-            $"no answer in time; see whether the server hangs, the line to it is up, and {NobodyLocks}",
-        _ => $"the connection broke ({FirstLine((exception.InnerException ?? exception).Message)}); it is tried again",
-    };
+        if (exception is PostgresException refused)
+            return $"{FirstLine(refused.MessageText)} ({refused.SqlState}){(Advice(refused) is { } advice ? $"; {advice}" : "")}";
+        var root = FirstLine(exception.GetBaseException().Message);
+        return exception switch
+        {
+            UnsuitableServerException => exception.Message,
+            _ when Causes(exception).Any(cause => cause is AuthenticationException) =>
+                $"the TLS handshake failed ({root}); check that the server's certificate is issued for this host name " +
+                "by a trusted authority (Root Certificate), and the client certificate if the server requires one",
+            SocketException or { InnerException: SocketException } =>
+                $"not reached ({root}); check that the server is running, and the host and port",
+            TimeoutException or { InnerException: TimeoutException } =>
+                $"no response in time ({FirstLine(exception.Message)}); check the server, the network, and {CheckLocks}",
+            IOException or { InnerException: IOException } => $"the connection broke ({root}); reconnecting",
+            { InnerException: not null } => $"{FirstLine(exception.Message)} ({root})",
+            _ => root,
+        };
+    }
 
-    private static string NoAnswer(SocketException socket) =>
-        $"not reached ({FirstLine(socket.Message)}); see whether it runs and whether host and port are right";
-
-    private string Meaning(PostgresException refused) => refused.SqlState switch
+    private string? Advice(PostgresException refused) => refused.SqlState switch
     {
-        PostgresErrorCodes.InvalidPassword => "the password was refused; set the right one in the connection string",
-        PostgresErrorCodes.InvalidAuthorizationSpecification => "the user was refused; see the user name and pg_hba.conf",
-        PostgresErrorCodes.InvalidCatalogName => "the database does not exist; create it, or name another one",
+        PostgresErrorCodes.InvalidPassword => "correct the password in the connection string",
+        PostgresErrorCodes.InvalidAuthorizationSpecification => "check the user name, SSL Mode and pg_hba.conf",
+        PostgresErrorCodes.InvalidCatalogName => "create the database, or name another one",
         PostgresErrorCodes.TooManyConnections =>
-            "no connection is left; raise max_connections: a process usually takes three to seven",
-        PostgresErrorCodes.CannotConnectNow => "the server is starting or shutting down; it is tried again",
-        PostgresErrorCodes.InsufficientPrivilege =>
-            $"a permission is missing: {FirstLine(refused.MessageText)}; as the owner of the schema: GRANT USAGE, CREATE ON SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}; " +
-            $"or where the election's tables exist: GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}",
+            "raise max_connections or the connection limit: a process usually needs three to seven connections",
+        PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown => "reconnecting",
+        PostgresErrorCodes.InsufficientPrivilege when refused.InvariantSeverity != "FATAL" =>
+            $"as the owner of the schema, run GRANT USAGE, CREATE ON SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}; " +
+            $"or, if the election's tables exist, GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}",
         PostgresErrorCodes.InvalidSchemaName =>
-            $"{FirstLine(refused.MessageText)}; create a schema of the user's search path, or set Search Path in the connection string",
+            "create a schema of the user's search path, or set Search Path in the connection string",
         PostgresErrorCodes.ReadOnlySqlTransaction =>
-            "it is read-only; connect to the primary, or take default_transaction_read_only from the user and the database",
-        PostgresErrorCodes.UndefinedTable => "a table of the election is gone; it is created again",
-        PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.LockNotAvailable =>
-            $"{FirstLine(refused.MessageText)}; see whether the server is slow, and {NobodyLocks}",
-        PostgresErrorCodes.AdminShutdown => "an administrator or a shutdown ended the session; it is tried again",
-        PostgresErrorCodes.IdleSessionTimeout =>
-            "the server ended the session because this process was silent for too long; it is tried again",
-        _ => FirstLine(refused.MessageText),
+            "connect to the primary, or remove default_transaction_read_only from the user and the database",
+        PostgresErrorCodes.UndefinedTable => "the election's tables are re-created on the next attempt",
+        PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.LockNotAvailable => $"check whether the server is slow, and {CheckLocks}",
+        PostgresErrorCodes.IdleSessionTimeout => "this process was paused or cut off for too long; reconnecting",
+        _ => null,
     };
-
-    private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd();
 }

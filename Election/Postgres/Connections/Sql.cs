@@ -1,6 +1,4 @@
-using System.Data;
 using System.Globalization;
-using AspireElection.Timing;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
@@ -8,6 +6,14 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>Short ways to ask the server. Values are positional, <c>$1</c> first; statements that are sent together are one transaction.</summary>
 internal static class Sql
 {
+    /// <summary>
+    /// Lets the current transaction commit without waiting for the disk or a standby. It is never set for a session:
+    /// another client that inherited it from a pooler could lose committed data.
+    /// </summary>
+    public const string AsynchronousCommit = "set_config('synchronous_commit', 'off', true)";
+
+    public static NpgsqlBatchCommand CommitAsynchronously() => new($"SELECT {AsynchronousCommit}");
+
     public static NpgsqlBatchCommand Of(string text, params ReadOnlySpan<object> values) => new NpgsqlBatchCommand(text).With(values);
 
     /// <summary>The first four values say who writes: election, token, node, incarnation.</summary>
@@ -55,22 +61,6 @@ internal static class Sql
         while (await reader.ReadAsync(cancellationToken))
             rows.Add(row(reader));
         return rows;
-    }
-
-    /// <summary>Until it is woken, it is time, or the server says something. A read is pending, so the end of the session is answered at once, with its reason.</summary>
-    public static async Task<Exception?> IdleAsync(this NpgsqlConnection connection, Wake wake, long until)
-    {
-        var woken = wake.WaitUntilAsync(until).AsTask();
-        if (woken.IsCompleted)
-            return null;
-        using var enough = new CancellationTokenSource();
-        var read = connection.State == ConnectionState.Open ? connection.WaitAsync(enough.Token) : Task.FromException(new NpgsqlException("the session has ended"));
-        if (await Task.WhenAny(woken, read) == read)
-            wake.Set();
-        else
-            enough.Cancel(); // Only the read; the session stays as it is.
-        await Task.WhenAll(woken, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return read.Exception?.InnerException;
     }
 
     public static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";

@@ -15,9 +15,6 @@ internal sealed class PostgresMembership(PooledStatements pool, StandingMembers 
         CASE WHEN b.status = 'leader' AND EXISTS (SELECT FROM election_terms t WHERE t.election = b.election AND t.token > b.term) THEN 'follower' ELSE b.status END
         """;
 
-    // A row of presence is written anew all the time: it must not make a new leader's commit wait for the disk twice.
-    private const string NotDurably = "SELECT set_config('synchronous_commit', 'off', true)";
-
     private const string Beat = $"""
         INSERT INTO node_records AS n
             (election, id, instance_id, status, last_heartbeat, term, priority, address, created_at, updated_at)
@@ -33,7 +30,7 @@ internal sealed class PostgresMembership(PooledStatements pool, StandingMembers 
         WITH mine AS (SELECT b.* FROM {Said} JOIN node_records n USING (election, id, instance_id) FOR UPDATE OF n SKIP LOCKED)
         UPDATE node_records n SET status = {Status}, last_heartbeat = statement_timestamp(), term = b.term, priority = b.priority, address = b.address,
             updated_at = statement_timestamp()
-        FROM mine b WHERE (n.election, n.id, n.instance_id) = (b.election, b.id, b.instance_id)
+        FROM mine b WHERE (n.election, n.id, n.instance_id) = (b.election, b.id, b.instance_id) AND {Sql.AsynchronousCommit} IS NOT NULL
         """;
 
     /// <summary>
@@ -91,7 +88,8 @@ internal sealed class PostgresMembership(PooledStatements pool, StandingMembers 
         // Of one that says it twice the last word counts: a row is written once in a statement.
         Member[] said = [.. all.Reverse().DistinctBy(m => (m.Election, m.Id))];
         NpgsqlBatchCommand[] succeed = said.Any(m => m.Role == Role.Leader) ? [Saying(Succeed, said)] : [];
-        return [Saying(Beat, said), .. succeed, AllOf(said.Select(m => m.Election)), new(NotDurably)];
+        // Heartbeats are rewritten constantly, and must not make a new leader's commit wait for the disk twice.
+        return [Saying(Beat, said), .. succeed, AllOf(said.Select(m => m.Election)), Sql.CommitAsynchronously()];
     }
 
     private static NpgsqlBatchCommand Saying(string text, Member[] all) => Sql.Of(

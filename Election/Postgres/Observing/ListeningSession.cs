@@ -11,11 +11,12 @@ internal interface IListeningSession : IAsyncDisposable
 
     Task<List<SeenSeat>> LookAsync(List<string> elections, CancellationToken cancellationToken);
 
-    /// <inheritdoc cref="Sql.IdleAsync"/>
+    /// <inheritdoc cref="DedicatedSession.IdleAsync"/>
     Task<Exception?> IdleAsync(Wake wake, long until);
 }
 
-internal sealed class ListeningSession(ConnectionSettings settings, PostgresSchema schema, TimeProvider clock) : IListeningSession
+internal sealed class ListeningSession(StoreConnections connections, PostgresSchema schema, PostgresErrors errors, TimeProvider clock)
+    : IListeningSession
 {
     /// <summary>Tells all observers to look at the seats of these elections.</summary>
     public const string Tell = $"SELECT count(pg_notify('{Channel}', e)::text) FROM unnest($1::text[]) AS e";
@@ -26,14 +27,14 @@ internal sealed class ListeningSession(ConnectionSettings settings, PostgresSche
     private const string Channel = "aspire_election";
     private const string FreeChannel = "aspire_election_free";
 
-    private NpgsqlConnection? _connection;
+    private DedicatedSession? _session;
 
     /// <summary>Sends <see cref="Tell"/> or <see cref="TellFree"/>.</summary>
     public static async Task TellAsync(NpgsqlConnection connection, string how, IEnumerable<string> elections, CancellationToken cancellationToken)
     {
         try
         {
-            await connection.RunAsync([Sql.Of(how, elections.Column(e => e))], cancellationToken);
+            await connection.RunAsync([Sql.Of(how, elections.Column(e => e)), Sql.CommitAsynchronously()], cancellationToken);
         }
         catch (PostgresException) when (connection.State == ConnectionState.Open)
         {
@@ -43,17 +44,29 @@ internal sealed class ListeningSession(ConnectionSettings settings, PostgresSche
 
     public async Task OpenAsync(Action<string> changed, Action<string> free, CancellationToken cancellationToken)
     {
-        _connection = await settings.OpenAsync(WaitStatement.Longest, RequestBound.Longest, cancellationToken);
-        await schema.EnsureAsync(_connection, cancellationToken);
-        _connection.Notification += (_, told) => (told.Channel == Channel ? changed : free)(told.Payload);
-        await _connection.RunAsync(
-            [new($"SET application_name = '{SessionSettings.Name} observer'"), new("SET idle_session_timeout = 0"), new($"LISTEN {Channel}"), new($"LISTEN {FreeChannel}")], cancellationToken);
+        _session = await connections.OpenSessionAsync(WaitStatement.Longest, RequestBound.Longest, cancellationToken);
+        _session.Connection.Notification += (_, e) => (e.Channel == Channel ? changed : free)(e.Payload);
+        await _session.RunAsync(() => ListenAsync(_session.Connection, cancellationToken), expected: PrimaryLocator.LongestPatience);
     }
 
-    public Task<List<SeenSeat>> LookAsync(List<string> elections, CancellationToken cancellationToken) =>
-        _connection!.QueryAsync([SeatQuery.Of(elections)], row => SeatQuery.Read(row, clock), cancellationToken);
+    public Task<List<SeenSeat>> LookAsync(List<string> elections, CancellationToken cancellationToken) => _session!.QueryAsync(
+        () => schema.QueryAsync(_session.Connection, [SeatQuery.Of(elections)], row => SeatQuery.Read(row, clock), cancellationToken));
 
-    public Task<Exception?> IdleAsync(Wake wake, long until) => _connection!.IdleAsync(wake, until);
+    public Task<Exception?> IdleAsync(Wake wake, long until) => _session!.IdleAsync(wake, until);
 
-    public ValueTask DisposeAsync() => _connection?.DisposeAsync() ?? default;
+    public ValueTask DisposeAsync() => _session?.DisposeAsync() ?? default;
+
+    private async Task ListenAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        // A backend that other clients share must not be changed, so its observers only poll.
+        if (await new PoolerCheck(connections, errors).FindExclusiveBackendAsync(connection, cancellationToken) is not null)
+        {
+            await TableLocation.ApplyAsync(connection, connections, cancellationToken);
+            await connection.RunAsync(
+                [new($"SET application_name = '{SessionSettings.Name} observer'"), new("SET idle_session_timeout = 0"), new($"LISTEN {Channel}"), new($"LISTEN {FreeChannel}")],
+                cancellationToken);
+        }
+
+        await schema.EnsureAsync(connection, cancellationToken);
+    }
 }

@@ -37,6 +37,9 @@ internal sealed class SeatLine(string election, TimeProvider clock)
     /// <summary>The key of the lock whose end is waited for; 0 for none.</summary>
     public long Holder { get; set; }
 
+    /// <summary>When a wait for the holder's lock ended; null if this process did not witness that.</summary>
+    public long? HolderEndedAt { get; set; }
+
     public bool IsStuck => _busySince is { } since && clock.GetElapsedTime(since) > LongestBusy;
 
     public Wish Wish => new(
@@ -60,7 +63,8 @@ internal sealed class SeatLine(string election, TimeProvider clock)
                     _free = (better.Freed, clock.GetTimestamp());
                 return _free.Since + (Turn * better.Count).ToTicksOf(clock);
             case TakeAnswer.Outlast last:
-                _outlast = (last.Term, clock.After(last.Left));
+                // Each response is an upper bound for the same lease, so a later attempt must not extend the wait.
+                _outlast = (last.Term, Math.Min(clock.After(last.Left), _outlast.Term == last.Term ? _outlast.Until : long.MaxValue));
                 return _outlast.Until;
             case TakeAnswer.Forgotten:
                 return First.OldestAlive(clock).Until;

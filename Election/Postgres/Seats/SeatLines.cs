@@ -64,7 +64,13 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
     {
         var waiter = line.Waiters[0];
         held.Add(line.Seat = new HeldSeat(line.First, taken.Token, anchor + line.First.LeaseDuration.ToTicksOf(clock)));
-        if (!waiter.TrySetResult(new Grant(line.Seat.Term, anchor) { GivenBack = taken.GivenBack }))
+        var grant = new Grant(line.Seat.Term, anchor)
+        {
+            GivenBack = taken.GivenBack,
+            SinceSessionEnded = taken.GivenBack == false && line.HolderEndedAt is { } ended ? clock.GetElapsedTime(ended) : null,
+        };
+        line.HolderEndedAt = null;
+        if (!waiter.TrySetResult(grant))
             _ = held.Release(line.Seat, isGivenBack: true);
         Leave(waiter);
         outbox.Add(line.Election);
@@ -73,6 +79,11 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
     public void Refuse(SeatLine line, TakeAnswer answer)
     {
         Plan(line, line.NextTry(answer), (answer as TakeAnswer.Held)?.Holder ?? 0);
+        if (answer is TakeAnswer.Held)
+            line.HolderEndedAt = null;
+        // No new term announces the end of the old one yet, and observers would go on showing its leader.
+        if (answer is TakeAnswer.Outlast && line.First.WaitsForExpiry)
+            outbox.Add(line.Election);
         // A session that waits can tell nothing.
         if (line.Holder != 0)
             outbox.Hurry();
@@ -91,6 +102,8 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
     {
         if (!_all.TryGetValue(election, out var line))
             return;
+        if (line.Holder != 0)
+            line.HolderEndedAt = clock.GetTimestamp();
         line.BeginAnew();
         Plan(line, 0);
     }

@@ -13,8 +13,8 @@ internal abstract record TakeAnswer
     public sealed record BetterWait(int Count, long Freed) : TakeAnswer;
 
     /// <summary>
-    /// The server restarted in a term that was not released, or crashed or was promoted: its leader, or one whose row was lost with the
-    /// crash, may still trust in a term, at most for what is left of a lease since then.
+    /// No session holds the lease, but a leader may still trust it for at most <paramref name="Left"/>. The server was
+    /// restarted or promoted, or the candidate does not treat a disconnect as the end of a term.
     /// </summary>
     public sealed record Outlast(string Term, TimeSpan Left) : TakeAnswer;
 

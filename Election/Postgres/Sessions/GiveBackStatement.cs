@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Postgres;
 /// Only the freeing must succeed: a row that somebody keeps locked goes without its mark, and a message that cannot be sent keeps nobody
 /// from the seat. The mark waits for no disk: after a crash none is believed.
 /// </remarks>
-internal sealed class GiveBackStatement(NpgsqlConnection connection, SeatKey keys)
+internal sealed class GiveBackStatement(NpgsqlConnection connection, int backend, SeatKey keys)
 {
     // Of a leader that fell silent nothing is marked but that its session has let go.
     private const string Mark = """
@@ -18,11 +18,11 @@ internal sealed class GiveBackStatement(NpgsqlConnection connection, SeatKey key
         """;
 
     // The holder's lock is kept until the commit: whoever its end wakes finds the mark. Unlocking what is not locked only warns.
-    private const string Free = """
-        SELECT count(pg_advisory_unlock(seat)), count(pg_advisory_unlock_shared(old)),
-            CASE WHEN $4 THEN concat(pg_try_advisory_xact_lock($3), pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
+    private const string Free = $"""
+        SELECT count(pg_advisory_unlock(seat)), count(pg_advisory_unlock_shared(old)), {Sql.AsynchronousCommit},
+            CASE WHEN $4 AND pg_backend_pid() = $5 THEN concat(pg_try_advisory_xact_lock($3), pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
                 set_config('idle_session_timeout', '0', false), set_config('statement_timeout', '0', false)) END
-        FROM unnest($1::bigint[], $2::bigint[]) AS s (seat, old)
+        FROM unnest($1::bigint[], $2::bigint[]) AS s (seat, old) WHERE pg_backend_pid() = $5
         """;
 
     private readonly NpgsqlBatch _batch = connection.Batch([new(Mark), new(Free)]);
@@ -33,7 +33,7 @@ internal sealed class GiveBackStatement(NpgsqlConnection connection, SeatKey key
     {
         var (own, older) = (seats.Column(s => keys.Of(s.Candidacy).Seat), seats.Column(s => keys.Of(s.Candidacy).Older));
         var mark = _batch.BatchCommands[0].With(seats.Column(s => s.Term.Election), seats.Column(s => s.Term.Token), seats.Column(s => s.IsGivenBack), older, holder);
-        _batch.BatchCommands[1].With(own, older, holder, isLast);
+        _batch.BatchCommands[1].With(own, older, holder, isLast, backend);
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         try
         {
@@ -41,7 +41,7 @@ internal sealed class GiveBackStatement(NpgsqlConnection connection, SeatKey key
         }
         catch (PostgresException refused) when (refused.BatchCommand == mark)
         {
-            await connection.RunAsync([Sql.Of(Free, own, older, holder, isLast)], cancellationToken);
+            await connection.RunAsync([Sql.Of(Free, own, older, holder, isLast, backend)], cancellationToken);
         }
 
         // Of a seat without a term nobody has heard.

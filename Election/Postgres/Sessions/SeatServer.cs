@@ -2,13 +2,16 @@ namespace AspireElection.Stores.Postgres;
 
 /// <summary>A PostgreSQL server, as seats need it.</summary>
 internal sealed class SeatServer(
-    ConnectionSettings settings, PostgresSchema schema, PooledStatements pool, PostgresObservation observation, StandingMembers members,
+    StoreConnections connections, PostgresSchema schema, PooledStatements pool, PostgresObservation observation, StandingMembers members,
     PostgresErrors errors, TimeProvider clock) : ISeatServer
 {
-    // The locks by which others see that the session lives. Drawn anew each time: with an old key an old row would come alive.
-    private const string ShowLife = """
+    // Other nodes see by these locks that the session is alive. The keys are new each time, because an old key would
+    // revive an old row. A pooled backend that already has a presence lock belongs to another node.
+    private const string Claim = """
         WITH drawn AS MATERIALIZED (SELECT floor(random() * 2147483647)::int AS presence, floor(random() * 9e18)::bigint AS holder)
         SELECT presence, holder, pg_advisory_lock($1, presence)::text, pg_advisory_lock(holder)::text FROM drawn
+        WHERE CASE WHEN $3 THEN pg_backend_pid() = $2 AND NOT EXISTS (
+            SELECT FROM pg_locks WHERE pid = $2 AND locktype = 'advisory' AND objsubid = 2 AND classid = $1::oid) ELSE true END
         """;
 
     // After a crash, or on a promoted standby, the unlogged table is empty: whoever comes first leaves a new mark.
@@ -23,31 +26,14 @@ internal sealed class SeatServer(
     public async Task<ISeatSession> OpenAsync(Candidacy first, CancellationToken cancellationToken)
     {
         var lease = first.LeaseDuration;
-        var connection = await settings.OpenAsync(lease, lease, cancellationToken);
+        var session = await connections.OpenSessionAsync(lease, lease, cancellationToken);
         try
         {
-            var backend = await new ServerCheck(settings, errors).FitBackendAsync(connection, cancellationToken);
-            var tables = await schema.EnsureAsync(connection, cancellationToken);
-            await connection.RunAsync([SessionSettings.Of(first), SessionSettings.BearingSilence(lease)], cancellationToken);
-            // Then nobody is let ahead, and a better candidate is given the seat by the leader, in order.
-            if (!tables.HasRegister)
-                await connection.RunAsync([new($"CREATE TEMPORARY TABLE {PostgresSchema.Register}")], cancellationToken);
-            var life = await connection.QueryAsync(
-                [WaiterRegister.Sweep(), new(LeaveMark), Sql.Of(ShowLife, WaiterRegister.Class)], row => (Presence: row.GetInt32(0), Holder: row.GetInt64(1)), cancellationToken);
-            var keys = new SeatKey(tables.Schema ?? throw errors.Unfit("the table election_terms is gone; it is created again"));
-            var session = new SeatSession(connection, schema, pool, backend, life[0].Presence, life[0].Holder, lease)
-            {
-                Take = new TakeStatement(connection, keys, await ServerCheck.StartOfAsync(connection, cancellationToken), lease),
-                GiveBack = new GiveBackStatement(connection, keys),
-                Wait = new WaitStatement(connection, members, observation, clock),
-            };
-            using (cancellationToken.Register(session.Abort))
-                await session.RehearseAsync(first);
-            return session;
+            return await session.QueryAsync(() => PrepareAsync(session, first, cancellationToken), expected: lease / 2);
         }
         catch
         {
-            await connection.DisposeAsync();
+            await session.DisposeAsync();
             throw;
         }
     }
@@ -56,4 +42,33 @@ internal sealed class SeatServer(
 
     public Task LongerLeaseAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) => pool.RunAsync(
         () => [Sql.Under(term, LongerLease, (long)lease.TotalMilliseconds), Sql.Of(ListeningSession.Tell, (object)new[] { term.Election })], cancellationToken);
+
+    private async Task<SeatSession> PrepareAsync(DedicatedSession dedicated, Candidacy first, CancellationToken cancellationToken)
+    {
+        var (connection, lease, pooler) = (dedicated.Connection, first.LeaseDuration, new PoolerCheck(connections, errors));
+        ServerCheck.ThrowIfTooOld(connection);
+        var backend = await pooler.FindExclusiveBackendAsync(connection, cancellationToken) ?? throw pooler.Refusal();
+        var claim = Sql.Of(Claim, WaiterRegister.Class, backend, backend != connection.ProcessID);
+        if (await connection.QueryAsync([claim], row => (row.GetInt32(0), row.GetInt64(1)), cancellationToken) is not [var (presence, holder)])
+            throw pooler.Refusal();
+        await TableLocation.ApplyAsync(connection, connections, cancellationToken);
+        var tables = await schema.EnsureAsync(connection, cancellationToken);
+        await connection.RunAsync([SessionSettings.Of(first), SessionSettings.BearingSilence(lease)], cancellationToken);
+        // Without a shared register there is no queue, but a leader still hands over to a higher priority.
+        if (!tables.HasRegister)
+            await connection.RunAsync([new($"CREATE TEMPORARY TABLE {PostgresSchema.Register}"), Sql.CommitAsynchronously()], cancellationToken);
+        await connection.RunAsync([WaiterRegister.Sweep(), new(LeaveMark), Sql.CommitAsynchronously()], cancellationToken);
+        var keys = new SeatKey(tables.Schema ?? throw errors.Unfit("the table election_terms was dropped; it is re-created on the next attempt"));
+        // A follower notices an unresponsive primary only when its wait is overdue.
+        var longestWait = connections.HasSeveralHosts && lease / 2 < WaitStatement.Longest ? lease / 2 : WaitStatement.Longest;
+        var session = new SeatSession(dedicated, schema, pool, backend, presence, holder, lease)
+        {
+            Take = new TakeStatement(connection, backend, keys, await ServerCheck.StartOfAsync(connection, cancellationToken), lease),
+            GiveBack = new GiveBackStatement(connection, backend, keys),
+            Wait = new WaitStatement(connection, longestWait, members, observation, clock),
+        };
+        using (cancellationToken.Register(session.Abort))
+            await session.RehearseAsync(first);
+        return session;
+    }
 }

@@ -1,4 +1,3 @@
-using System.Data;
 using AspireElection.Timing;
 using Npgsql;
 
@@ -6,12 +5,14 @@ namespace AspireElection.Stores.Postgres;
 
 /// <summary>A session at a real server; <see cref="SeatServer"/> opens it.</summary>
 internal sealed class SeatSession(
-    NpgsqlConnection connection, PostgresSchema schema, PooledStatements pool, int backend, int presence, long holderKey, TimeSpan bearsSilence) : ISeatSession
+    DedicatedSession session, PostgresSchema schema, PooledStatements pool, int backend, int presence, long holderKey, TimeSpan bearsSilence) : ISeatSession
 {
-    private const string Beat = "SELECT pg_backend_pid(), set_config('idle_session_timeout', $1, false)";
+    // If a pooler was switched to transaction mode, another client's backend may run this, and must stay unchanged.
+    private const string Beat = "SELECT pg_backend_pid(), CASE WHEN pg_backend_pid() = $2 THEN set_config('idle_session_timeout', $1, false) END";
 
     private readonly CancellationTokenSource _abort = new();
-    private readonly OldLockTurn _oldTurn = new(connection);
+    private readonly NpgsqlConnection _connection = session.Connection;
+    private readonly OldLockTurn _oldTurn = new(session.Connection);
 
     public required TakeStatement Take { get; init; }
 
@@ -19,9 +20,9 @@ internal sealed class SeatSession(
 
     public required WaitStatement Wait { get; init; }
 
-    public bool IsOpen => connection.State == ConnectionState.Open && !_abort.IsCancellationRequested;
+    public bool IsOpen => session.IsOpen && !_abort.IsCancellationRequested;
 
-    public async Task<TakeAnswer[]> TakeAsync(IReadOnlyList<Wish> wishes)
+    public Task<TakeAnswer[]> TakeAsync(IReadOnlyList<Wish> wishes) => session.QueryAsync(async () =>
     {
         TakeAnswer[] answers = [];
         try
@@ -34,7 +35,7 @@ internal sealed class SeatSession(
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
             // For the next try.
-            await schema.EnsureAsync(connection, _abort.Token);
+            await schema.EnsureAsync(_connection, _abort.Token);
             throw;
         }
         finally
@@ -42,47 +43,47 @@ internal sealed class SeatSession(
             if (IsOpen)
                 await _oldTurn.EndAsync(holdsSeat: answers.Any(answer => answer is TakeAnswer.Taken), _abort.Token);
         }
-    }
+    });
 
-    public async Task GiveBackAsync(IReadOnlyList<HeldSeat> seats, bool isLast)
+    public Task GiveBackAsync(IReadOnlyList<HeldSeat> seats, bool isLast) => session.RunAsync(async () =>
     {
         await GiveBack.RunAsync(seats, holderKey, isLast, _abort.Token);
         if (isLast)
             holderKey++;
-    }
+    });
 
-    public async Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections)
+    public Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections) => session.RunAsync(async () =>
     {
         if (elections.Count > 0)
-            await ListeningSession.TellAsync(connection, ListeningSession.Tell, elections, _abort.Token);
+            await ListeningSession.TellAsync(_connection, ListeningSession.Tell, elections, _abort.Token);
         if (waiters.Count > 0)
-            await connection.RunAsync([WaiterRegister.Change(waiters, presence)], _abort.Token);
-    }
+            await _connection.RunAsync([WaiterRegister.Change(waiters, presence), Sql.CommitAsynchronously()], _abort.Token);
+    });
 
-    public async Task<bool> BeatAsync(TimeSpan lease)
+    public Task<bool> BeatAsync(TimeSpan lease) => session.QueryAsync(async () =>
     {
-        var beat = Sql.Of(Beat, Sql.Milliseconds(lease));
-        await using var batch = connection.Batch(lease == bearsSilence ? [beat] : [beat, SessionSettings.BearingSilence(lease)]);
+        var beat = Sql.Of(Beat, Sql.Milliseconds(lease), backend);
+        await using var batch = _connection.Batch(lease == bearsSilence ? [beat] : [beat, SessionSettings.BearingSilence(lease)]);
         batch.Timeout = Sql.Seconds(lease);
         var answered = (int)(await batch.ExecuteScalarAsync(_abort.Token))!;
         bearsSilence = lease;
         return answered == backend;
-    }
+    });
 
     public async Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting)
     {
         // A candidate that left in its turn never tried the seat, so that turn is still kept.
-        await _oldTurn.EndAsync(holdsSeat: false, _abort.Token);
+        await session.RunAsync(() => _oldTurn.EndAsync(holdsSeat: false, _abort.Token));
         return waiting is [var one] && holder == SeatKey.OfOlder(one.Election)
-            ? await _oldTurn.WaitAsync(holder, one, _abort.Token)
-            : await Wait.RunAsync(holder, waiting, _abort.Token);
+            ? await session.QueryAsync(() => _oldTurn.WaitAsync(holder, one, _abort.Token), WaitStatement.Longest)
+            : await session.QueryAsync(() => Wait.RunAsync(holder, waiting, _abort.Token), Wait.Limit);
     }
 
-    public Task<Exception?> IdleAsync(Wake wake, long until) => connection.IdleAsync(wake, until);
+    public Task<Exception?> IdleAsync(Wake wake, long until) => session.IdleAsync(wake, until);
 
     public void Abort() => _ = _abort.CancelAsync();
 
-    public ValueTask DisposeAsync() => connection.DisposeAsync();
+    public ValueTask DisposeAsync() => session.DisposeAsync();
 
     /// <summary>
     /// Goes through two terms of an election that nobody else stands in, in a transaction that is taken back. What runs for the first time is
@@ -91,13 +92,13 @@ internal sealed class SeatSession(
     public async Task RehearseAsync(Candidacy first)
     {
         var rehearsal = new Candidacy($"{SessionSettings.Name} rehearsal {backend}", first.Id, first.LeaseDuration);
-        await connection.RunAsync([new("BEGIN"), new("SET LOCAL idle_in_transaction_session_timeout = '10s'")], _abort.Token);
+        await _connection.RunAsync([new("BEGIN"), new("SET LOCAL idle_in_transaction_session_timeout = '10s'")], _abort.Token);
         for (var pass = 0; pass < 2; pass++)
         {
             await Take.RunAsync([new Wish(rehearsal, 0, string.Empty, 0, 0)], holderKey, bearsSilence, _abort.Token);
-            await GiveBackAsync([new HeldSeat(rehearsal, 0, 0)], isLast: false);
+            await GiveBack.RunAsync([new HeldSeat(rehearsal, 0, 0)], holderKey, isLast: false, _abort.Token);
         }
 
-        await connection.RunAsync([new("ROLLBACK")], _abort.Token);
+        await _connection.RunAsync([new("ROLLBACK")], _abort.Token);
     }
 }

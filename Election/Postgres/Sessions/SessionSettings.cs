@@ -32,8 +32,7 @@ internal static class SessionSettings
         ("enable_memoize", "off"),
         ("enable_material", "off"),
         ("jit", "off"),
-        ("default_transaction_isolation", "read committed"),
-        ("synchronous_commit", "off"));
+        ("default_transaction_isolation", "read committed"));
 
     /// <summary>The system must not end the session sooner than the lease does: its leaders still trust in it.</summary>
     public static NpgsqlBatchCommand BearingSilence(TimeSpan lease) => Set(

@@ -6,19 +6,22 @@ namespace AspireElection.Stores.Postgres;
 /// The statement that takes seats; it never waits. The row of an election tells of its last term. The seat's advisory lock makes the term the
 /// only one, also where somebody emptied the tables. <c>docs/postgres.md</c> has the whole picture.
 /// </summary>
-internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, string serverStart, TimeSpan lease)
+internal sealed class TakeStatement(NpgsqlConnection connection, int backend, SeatKey keys, string serverStart, TimeSpan lease)
 {
     // A shared lock that cannot be had shows that its owner lives. Tokens are the server's time in µs at least; server_epoch is start/timeline/mark.
     // $1 to $12: a column for each part of a Wish, which explains them; seen: the highest token that the candidate knows.
     // $13: this session's holder key, $14: the lease in ms, $15: the server's start, $16: the longest lease of the session's seats.
+    // $17: for each Wish, whether an unreleased lease must expire first. $18: this session's backend; no other may take a lock.
     private static readonly string Text = $"""
         WITH server AS MATERIALIZED (
             -- The marker is unlogged: after a crash, a promotion or a restore it is another one, and the last commits may be lost.
             SELECT concat(mark) AS mark, concat($15::text, mark) AS epoch, (date_part('epoch', made) * 1e6)::bigint AS born,
-                greatest(0, 1000 * date_part('epoch', now() - greatest(pg_postmaster_start_time(), coalesce(made, now())))) AS age_ms
-            FROM (SELECT) AS once LEFT JOIN election_marker ON one),
+                greatest(0, 1000 * date_part('epoch', now() - greatest(pg_postmaster_start_time(), coalesce(made, now())))) AS age_ms,
+                {Sql.AsynchronousCommit}
+            FROM (SELECT) AS once LEFT JOIN election_marker ON one WHERE pg_backend_pid() = $18),
         seat AS MATERIALIZED (
-            SELECT wish.*, epoch, better, last.token AS before, lease_ms AS lease_before, lock_key AS holder, lease_ms - age_ms AS left_ms,
+            SELECT wish.*, epoch, better, last.token AS before, lease_ms AS lease_before, lock_key AS holder,
+                CASE WHEN server_epoch <> epoch AND lease_ms > age_ms THEN lease_ms - age_ms ELSE lease_ms END AS left_ms,
                 -- Older versions mark the row late, and say so by their session's name until then.
                 CASE WHEN last.mark = server.mark THEN released OR (lock_key = old_key AND concat('{SessionSettings.Name} released ', last.token)
                     IS NOT DISTINCT FROM (SELECT (pg_stat_get_activity(backend_pid)).application_name)) END AS given_back,
@@ -28,6 +31,9 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
                     -- The locks went with a restart, and a leader may still trust. After a crash no release is believed.
                     WHEN server_epoch <> epoch AND lease_ms > age_ms AND outlasted <> concat(last.token, ' ', epoch)
                         AND (last.mark <> server.mark OR (NOT released AND last.incarnation <> wish.incarnation)) THEN 'outlast'
+                    -- The session has ended, but a leader that is cut off has not noticed. It renewed before now, at the latest.
+                    WHEN waits_for_expiry AND NOT released AND last.incarnation <> wish.incarnation
+                        AND outlasted <> concat(last.token, ' ', epoch) THEN 'unexpired'
                     WHEN alive > coalesce(last.token, 0) OR (alive > 0 AND alive < born) THEN 'forgotten'
                     WHEN better > CASE WHEN coalesce(last.token, 0) = freed THEN patience ELSE 0 END THEN 'better'
                     -- All of that was said of a row that must still be the last one.
@@ -39,8 +45,8 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
                     WHEN pg_advisory_unlock(seat_key) THEN 'busy'
                 END AS answer
             FROM server
-            CROSS JOIN unnest($1::text[], $2::bigint[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::int[], $8::bigint[], $9::bigint[], $10::text[], $11::bigint[], $12::int[])
-                WITH ORDINALITY AS wish (election, seat_key, old_key, node_id, incarnation, address, priority, seen, alive, outlasted, freed, patience, n)
+            CROSS JOIN unnest($1::text[], $2::bigint[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::int[], $8::bigint[], $9::bigint[], $10::text[], $11::bigint[], $12::int[], $17::bool[])
+                WITH ORDINALITY AS wish (election, seat_key, old_key, node_id, incarnation, address, priority, seen, alive, outlasted, freed, patience, waits_for_expiry, n)
             LEFT JOIN LATERAL (
                 SELECT ctid, token, incarnation, lease_ms, lock_key, backend_pid, server_epoch, token = released_token AS released, split_part(server_epoch, '/', 3) AS mark
                 FROM election_terms WHERE election = wish.election LIMIT 1) AS last ON true
@@ -76,13 +82,14 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
             who.Column(c => c.Election), who.Column(c => keys.Of(c).Seat), who.Column(c => keys.Of(c).Older), who.Column(c => c.Id.NodeId),
             who.Column(c => c.Id.Incarnation), who.Column(c => c.Address), who.Column(c => c.Priority), who.Column(c => c.HighestToken),
             wishes.Column(w => w.Alive), wishes.Column(w => w.Outlasted), wishes.Column(w => w.Freed), wishes.Column(w => w.Patience),
-            holder, (long)Math.Ceiling(lease.TotalMilliseconds), serverStart, Sql.Milliseconds(longestLease));
+            holder, (long)Math.Ceiling(lease.TotalMilliseconds), serverStart, Sql.Milliseconds(longestLease),
+            who.Column(c => c.WaitsForExpiry), backend);
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         var answers = new TakeAnswer[wishes.Count];
         await using var reader = await _batch.ExecuteReaderAsync(cancellationToken);
         while (await reader.ReadAsync(cancellationToken))
             answers[reader.GetInt64(0) - 1] = AnswerOf(reader);
-        return answers;
+        return answers is [null, ..] ? throw new InvalidOperationException("Another server process answered: one that holds no lease.") : answers;
     }
 
     private static TakeAnswer AnswerOf(NpgsqlDataReader row) => row.GetString(1) switch
@@ -90,7 +97,7 @@ internal sealed class TakeStatement(NpgsqlConnection connection, SeatKey keys, s
         "taken" => new TakeAnswer.Taken(row.GetInt64(2), row.IsDBNull(3) ? null : row.GetBoolean(3)),
         "held" => new TakeAnswer.Held(row.GetInt64(4)),
         "better" => new TakeAnswer.BetterWait((int)row.GetInt64(5), row.GetInt64(2)),
-        "outlast" => new TakeAnswer.Outlast($"{row.GetInt64(2)} {row.GetString(7)}", TimeSpan.FromMilliseconds(Math.Ceiling(row.GetDouble(6)))),
+        "outlast" or "unexpired" => new TakeAnswer.Outlast($"{row.GetInt64(2)} {row.GetString(7)}", TimeSpan.FromMilliseconds(Math.Ceiling(row.GetDouble(6)))),
         "forgotten" => new TakeAnswer.Forgotten(),
         _ => new TakeAnswer.Busy(),
     };

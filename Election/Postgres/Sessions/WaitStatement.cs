@@ -7,7 +7,8 @@ namespace AspireElection.Stores.Postgres;
 /// Waits inside the server for the end of a holder. A single follower sends its heartbeat and its look at the seat along:
 /// at rest it needs no other round trip.
 /// </summary>
-internal sealed class WaitStatement(NpgsqlConnection connection, StandingMembers members, PostgresObservation observation, TimeProvider clock)
+internal sealed class WaitStatement(
+    NpgsqlConnection connection, TimeSpan limit, StandingMembers members, PostgresObservation observation, TimeProvider clock)
 {
     /// <summary>A waiting statement holds back vacuum, so none waits for longer.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
@@ -20,10 +21,13 @@ internal sealed class WaitStatement(NpgsqlConnection connection, StandingMembers
 
     private bool _alongFailed;
 
+    /// <summary>How long one statement waits.</summary>
+    public TimeSpan Limit => limit;
+
     /// <inheritdoc cref="ISeatSession.WaitAsync"/>
     public async Task<bool> RunAsync(long holder, IReadOnlyList<Candidacy> waiting, CancellationToken cancellationToken)
     {
-        var wait = Sql.Of(Text, holder, waiting.Column(c => c.Election), Sql.Milliseconds(Longest));
+        var wait = Sql.Of(Text, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit));
         // With a shorter lease, waits follow each other too slowly for its heartbeats.
         var self = !_alongFailed && waiting is [var one] && one.LeaseDuration >= Longest ? members.Of(one) : null;
         _alongFailed = false;

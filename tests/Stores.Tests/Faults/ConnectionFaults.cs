@@ -21,7 +21,7 @@ internal static class ConnectionFaults
     {
         var at = await strike.RandomPhaseAsync();
         // PostgreSQL notices a moment before its client does; Redis keeps the seat.
-        if (strike.Cluster.Ground.Store == "postgres")
+        if (strike.Cluster.Ground is PostgresGround { EndsWithConnection: true })
             strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
         strike.Leader.Proxy.Cut();
         await strike.SomebodyAsync(at + TimeSpan.FromMilliseconds(50));

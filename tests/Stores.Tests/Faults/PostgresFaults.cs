@@ -10,9 +10,12 @@ internal static class PostgresFaults
     private static readonly string OfSeat =
         $"locktype = 'advisory' AND (classid::bigint << 32 | objid::bigint) = {SeatKey.OfOlder(Ground.Election)}";
 
+    public const string CutOffAndTerminated = "leader cut off, and its session ended by an administrator";
+
     public static IEnumerable<Fault> All =>
     [
         new("leader's session ended by an administrator", ["postgres"], (_, _) => Bounds.AtOnce, TerminatedAsync) { Weight = 3 },
+        new(CutOffAndTerminated, ["postgres"], (_, _) => Bounds.AtOnce, CutOffAndTerminatedAsync),
         new("connection limit reached", ["postgres"], (_, lease) => Bounds.ServerBack(lease), ConnectionLimitAsync),
         new("waiters frozen ahead of a live one", ["postgres"], (_, _) => Bounds.DeadWaiters, WaitersFrozenAsync) { EndsLeader = true },
         new("waiters dead ahead of a live one", ["postgres"], (_, _) => Bounds.DeadWaiters, WaitersDeadAsync) { EndsLeader = true },
@@ -28,6 +31,18 @@ internal static class PostgresFaults
         // As with every other bound, what the machine was measured to be late is no fault of the old leader.
         await Strike.WaitUntilAsync(heardBy);
         strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap + Lateness.Excused(at, heardBy));
+    }
+
+    private static async Task CutOffAndTerminatedAsync(Strike strike)
+    {
+        var at = await strike.RandomPhaseAsync();
+        if (strike.Cluster.Ground.EndsWithConnection)
+            strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.Trust);
+        strike.Leader.Proxy.BlackHole();
+        await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {OfSeat}");
+        await strike.NextTermAsync(at);
+        await Strike.WaitUntilAsync(at + strike.Lease);
+        strike.Leader.Proxy.Heal();
     }
 
     private static async Task ConnectionLimitAsync(Strike strike)

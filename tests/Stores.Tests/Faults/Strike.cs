@@ -59,7 +59,7 @@ internal sealed class Strike
     /// <summary>Why it says nothing and has to be struck once more, such as that the machine was busy when something was late; null where it counts.</summary>
     public string? Inconclusive { get; private set; }
 
-    private TimeSpan Bound => _fault.BoundOn(Cluster.Ground.Store, Lease);
+    private TimeSpan Bound => _fault.BoundOn(Cluster.Ground.Store, Lease) + (Cluster.Ground.WaitsForExpiry ? Lease : TimeSpan.Zero);
 
     public static async Task<Strike> BeginAsync(Cluster cluster, Fault fault, Random random, bool again = false, bool timed = true) =>
         new(cluster, fault, await cluster.SettledAsync(), random, again, timed);

@@ -14,7 +14,7 @@ public sealed class ErrorTests(PostgresServer server) : PostgresFacts(server)
     public async Task A_wrong_password_is_named_without_being_told()
     {
         var message = await RefusalOf(s => s.Password = Secret);
-        Assert.Contains("the password was refused", message, StringComparison.Ordinal);
+        Assert.Contains("password authentication failed for user \"postgres\" (28P01); correct the password", message, StringComparison.Ordinal);
         Assert.Contains($":{Server.Port}", message, StringComparison.Ordinal);
     }
 

@@ -1,5 +1,8 @@
+using AspireElection.Hosting;
+using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
+using Microsoft.Extensions.Hosting;
 using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
@@ -8,6 +11,14 @@ namespace AspireElection.Stores.Tests.Postgres;
 [Collection(SharedPostgres.Name)]
 public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
 {
+    /// <summary>The settings, subscriptions and locks that a client has left on the backend.</summary>
+    private const string SessionChanges = """
+        SELECT concat(
+            (SELECT string_agg(name, ' ') FROM pg_settings WHERE source = 'session' AND name NOT IN ('application_name', 'client_encoding')),
+            (SELECT string_agg(channel, ' ') FROM pg_listening_channels() AS channel),
+            (SELECT string_agg(locktype, ' ') FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory'))
+        """;
+
     [Theory]
     [InlineData("session")]
     [InlineData("transaction")]
@@ -15,8 +26,8 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     {
         await using var pooler = await PgBouncer.StartAsync(Server, mode);
         var refused = await Refused(NewStore(pooler.ConnectionString));
-        Assert.Contains("a pooler is in between", refused, StringComparison.Ordinal);
-        Assert.Contains("connect to the server itself, or declare that the pooler runs in session mode (BehindSessionPooler)", refused, StringComparison.Ordinal);
+        Assert.Contains("the connection goes through a pooler", refused, StringComparison.Ordinal);
+        Assert.Contains("or set BehindSessionPooler if the pooler runs in session mode", refused, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -30,8 +41,60 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         if (mode == "transaction")
             await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => HoldAsync(pooler, TimeSpan.FromMilliseconds(50))));
         var refused = await Refused(NewStore(pooler.ConnectionString, behindSessionPooler: true));
-        Assert.Contains("the pooler keeps no session", refused, StringComparison.Ordinal);
-        Assert.Contains("connect to the server itself, or set pool_mode to session", refused, StringComparison.Ordinal);
+        Assert.Contains("the pooler shares server sessions between clients", refused, StringComparison.Ordinal);
+        Assert.Contains("connect to the server directly, or set pool_mode to session", refused, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true, Traits = ["Run", "all"])]
+    public async Task A_busy_transaction_pooler_is_refused_every_time_and_no_backend_is_changed(bool roundRobin)
+    {
+        await using var pooler = await PgBouncer.StartAsync(Server, "transaction", roundRobin);
+        await using var source = NpgsqlDataSource.Create(pooler.ConnectionString);
+        using var done = new CancellationTokenSource();
+        var clients = Task.WhenAll(Enumerable.Range(1, 3).Select(async seed =>
+        {
+            var random = new Random(seed);
+            while (!done.IsCancellationRequested)
+            {
+                await using var changes = source.CreateCommand($"{SessionChanges} FROM pg_sleep({random.Next(8)} / 1000.0)");
+                Assert.Equal("", await changes.ExecuteScalarAsync());
+            }
+        }));
+        try
+        {
+            var store = Keep(new PostgresStore(source, Clock) { BehindSessionPooler = true, Schema = "pooled" });
+            await using var observer = store.ObserveAsync(Election, Ending).GetAsyncEnumerator(Ending);
+            Assert.True(await observer.MoveNextAsync().AsTask().WaitAsync(Bound));
+            for (var attempt = 0; attempt < 30; attempt++)
+            {
+                Assert.Contains("the pooler shares server sessions", await Refused(store), StringComparison.Ordinal);
+                Assert.Empty(await store.ListAsync(Election, Ending));
+            }
+        }
+        finally
+        {
+            await done.CancelAsync();
+            await clients.WaitAsync(Bound);
+        }
+    }
+
+    [Fact]
+    public async Task UsePostgres_elects_in_a_separate_schema_behind_a_session_pooler()
+    {
+        await using var pooler = await PgBouncer.StartAsync(Server, "session");
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["ConnectionStrings:db"] = pooler.ConnectionString;
+        builder.AddElection(Election, options => options.Rehearses = false)
+            .UsePostgres("db", options => (options.BehindSessionPooler, options.Schema) = (true, "Behind Pooler"));
+        using var host = builder.Build();
+        await host.StartAsync();
+        var node = host.GetElection(Election);
+        await Until(() => node is { IsLeader: true, Members.Count: 1 }, "the node leads and is listed");
+        const string Rows = """SELECT count(*) FROM "Behind Pooler".election_terms JOIN "Behind Pooler".node_records USING (election)""";
+        Assert.Equal(1, await AskAsync<long>(Rows));
+        await host.StopAsync();
     }
 
     [Fact]

@@ -89,7 +89,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Theory]
-    [InlineData("default_transaction_read_only = on", "it is read-only; connect to the primary, or take default_transaction_read_only from the user")]
+    [InlineData("default_transaction_read_only = on", "in a read-only transaction (25006); connect to the primary, or remove default_transaction_read_only")]
     [InlineData("search_path = nowhere", "create a schema of the user's search path, or set Search Path in the connection string")]
     public async Task A_setting_of_the_user_in_which_no_election_can_be_is_named(string setting, string says)
     {
@@ -192,7 +192,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     {
         await OwnerAsync("CREATE TABLE node_records (id int)");
         var refused = await Refused(NewStore(AsOwner()));
-        Assert.Contains("the table node_records is there already and is not the election's; rename it, or give the election a schema of its own", refused, StringComparison.Ordinal);
+        Assert.Contains("the table node_records exists and does not belong to the election; rename it, or give the election a separate schema", refused, StringComparison.Ordinal);
         await using var apart = new PostgresStore(AsOwner(), Clock) { Schema = "of \"elections\"" };
         var grant = await Acquire(apart, Stand("node-1"));
         await apart.WriteAsync(grant.Term, "key", "value", CancellationToken.None);
@@ -200,8 +200,8 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Theory]
-    [InlineData("CONNECTION LIMIT 1", "no connection is left; raise max_connections")]
-    [InlineData("PASSWORD 'another'", "the password was refused")]
+    [InlineData("CONNECTION LIMIT 1", "(53300); raise max_connections")]
+    [InlineData("PASSWORD 'another'", "password authentication failed")]
     public async Task A_user_who_can_connect_no_more_is_told_why_and_a_leader_keeps_its_seat(string change, string says)
     {
         await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
@@ -224,7 +224,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
         await Server.QueryAsync($"DROP DATABASE {_name} WITH (FORCE)");
         await doubted.Task.WaitAsync(Bound);
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant));
-        Assert.Contains("the database does not exist", await Refused(NewStore(AsOwner())), StringComparison.Ordinal);
+        Assert.Contains("does not exist (3D000); create the database", await Refused(NewStore(AsOwner())), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed class ServerFaultTests : HarmedServerFacts
         var grant = await AcquireAsync(store, Bound);
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.WriteAsync(grant.Term, "key", "value", CancellationToken.None).AsTask().WaitAsync(Bound));
-        Assert.Contains("waits for a synchronous standby that is away", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("waits for a synchronous standby that is unavailable", refused.Message, StringComparison.Ordinal);
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, Bound, CancellationToken.None).AsTask().WaitAsync(Bound));
         await Server.QueryAsync("ALTER SYSTEM RESET synchronous_standby_names");
         await Server.QueryAsync("SELECT pg_reload_conf()");

@@ -49,7 +49,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server),
 
         // Who is granted the seat cannot take its term meanwhile, and says why.
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(NewStore(), Stand("node-2", lease)));
-        Assert.Contains("nobody keeps the tables of the election locked", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("another session has locked the election's tables", refused.Message, StringComparison.Ordinal);
         await transaction.RollbackAsync();
         await Acquire(NewStore(), Stand("node-2", lease));
     }

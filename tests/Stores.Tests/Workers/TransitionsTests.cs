@@ -32,7 +32,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         await using var processes = new WorkerProcesses();
         var workers = new Dictionary<string, WorkerProcess>();
         foreach (var id in (string[])["n1", "n2", "n3"])
-            workers[id] = processes.Own(Start(kind, election, id, $"--replace-dead {reason == "died"} --replace-disconnected {reason == "disconnected"}"));
+            workers[id] = processes.Own(Start(kind, election, id, $"--replace-dead {reason == "died"} --replace-disconnected {reason == "disconnected" || kind == "postgres"}"));
         await Task.WhenAll(processes.Select(p => p.ListensAsync()));
         await Wait.UntilAsync(async () => (await store.ListAsync(election, default)).Count == 3, "three members");
         var first = (await CompleteAsync(store, election, 1))[0];

@@ -48,6 +48,17 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 
     [Fact]
+    public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_on_PostgreSQL()
+    {
+        for (ulong seed = 1; seed <= (TimingBounds.Enforced ? 3000UL : 40UL); seed++)
+        {
+            var plan = PlanDrawing.Draw(seed, StoreKind.Session, WorldMistake.None) with { WaitsForExpiry = true };
+            if (new History(plan).Run() is { } failure)
+                Assert.Fail(failure.Text());
+        }
+    }
+
+    [Fact]
     public void A_seed_replays_the_same_history_on_any_thread()
     {
         var here = Hashes();

@@ -49,6 +49,9 @@ internal sealed class History
 
     public TrueTime Time { get; } = new();
 
+    /// <summary>Those of the <see cref="Breaks"/> in which the store lost its data.</summary>
+    public List<(long At, bool Told)> DataLosses { get; } = [];
+
     public int Thread { get; }
 
     public Plan Plan => _plan;
@@ -147,6 +150,7 @@ internal sealed class History
         Breaks.Add((Time.Now, told));
         if (!losesTerm)
             return;
+        DataLosses.Add((Time.Now, told));
         foreach (var node in Nodes)
         {
             if (node is { Candidate: { } candidate, Host: { } host } && candidate.Snapshot() is { IsLeader: false, Leader: { } leader } seen)

@@ -199,6 +199,7 @@ internal sealed class Node
             LeaseDuration = _plan.Lease,
             Margin = _plan.Margin,
             DrainLimit = _plan.DrainLimit,
+            FailoverOnDisconnect = _plan.WaitsForExpiry ? false : null,
         };
         if (_plan.Margin is { } margin)
             options.RenewPeriod = (_plan.Lease - margin) / 2;

@@ -19,6 +19,9 @@ internal abstract class Ground : IAsyncDisposable
     /// <summary>Whether the next one leads as soon as the server sees the leader's connection close.</summary>
     public virtual bool EndsWithConnection => false;
 
+    /// <summary>Whether a successor waits one lease duration after the server has ended the leader's session.</summary>
+    public virtual bool WaitsForExpiry => false;
+
     /// <summary>Whether run-once work of the worker's own, the migrations, has a database here.</summary>
     public virtual bool HasMigrations => false;
 
@@ -29,6 +32,7 @@ internal abstract class Ground : IAsyncDisposable
         "redis" => new RedisGround(),
         Connected => new RedisGround(endsWithConnection: true),
         "postgres" => new PostgresGround(),
+        PostgresGround.WithoutFailoverOnDisconnect => new PostgresGround(failoverOnDisconnect: false),
         "etcd" => new EtcdGround(),
         "kubernetes" => new KubernetesGround(),
         "file" => new FileGround(),

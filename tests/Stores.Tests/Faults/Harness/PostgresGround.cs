@@ -6,9 +6,11 @@ using Npgsql;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>A PostgreSQL of its own, which the nodes use under a role without privileges.</summary>
-internal sealed class PostgresGround : Ground
+internal sealed class PostgresGround(bool failoverOnDisconnect = true) : Ground
 {
     public const string Role = "node";
+
+    public const string WithoutFailoverOnDisconnect = "postgres, FailoverOnDisconnect=false";
 
     private const string SetUp = $"""
         CREATE ROLE {Role} LOGIN PASSWORD 'node';
@@ -28,7 +30,11 @@ internal sealed class PostgresGround : Ground
 
     public override RealServer Server => _server;
 
-    public override bool EndsWithConnection => true;
+    public override bool EndsWithConnection => failoverOnDisconnect;
+
+    public override bool WaitsForExpiry => !failoverOnDisconnect;
+
+    public override string Flags => failoverOnDisconnect ? string.Empty : "--replace-disconnected false";
 
     public override bool HasMigrations => true;
 

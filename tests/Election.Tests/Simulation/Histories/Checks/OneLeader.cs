@@ -37,7 +37,7 @@ internal sealed class OneLeader(History history) : Checker(history)
             return false;
         }
 
-        foreach (var (at, told) in History.Breaks)
+        foreach (var (at, told) in History.Plan.WaitsForExpiry ? History.DataLosses : History.Breaks)
         {
             // A file that was created before the folder was emptied may be granted after it.
             if (at >= old.GrantedAt - (History.Plan.Kind == StoreKind.Folder ? RoundTrip : 0) && Now <= BelievesUntil(old, young.GrantedAt, at, told))

@@ -62,7 +62,8 @@ internal sealed class TakesOverInTime(History history) : Checker(history)
         var grace = isQueue ? (long)(Lease / Slowest) + s_late : (long)(Math.Min(Lease / 4, s_longestGrace) * 1.25);
         var one = (History.Plan.Kind == StoreKind.Lease ? 20 : 60) * History.Plan.UsualDelay + s_slack;
         var by = Math.Max(Math.Max(_leaderlessSince, _keptAt + (long)(Lease / Slowest)), Math.Max(ready, calm == 0 ? 0 : calm + Return))
-            + one + (History.Nodes.Count - 1) * (grace + one) + Lease / 5 + (isQueue ? s_late : 0);
+            + one + (History.Nodes.Count - 1) * (grace + one) + Lease / 5 + (isQueue ? s_late : 0)
+            + (History.Plan.WaitsForExpiry ? (long)(Lease / Slowest) : 0);
         _nextLook = by;
         if (Now > by)
             Fail($"nobody has led for {(Now - _leaderlessSince) / 1e4:0} ms; the seat was last kept {(Now - _keptAt) / 1e4:0} ms ago, and somebody has waited in peace for {(Now - ready) / 1e4:0} ms");

@@ -55,6 +55,9 @@ internal sealed record Plan(
     /// <summary>The store's client does not bound what it asks: the core has to.</summary>
     public bool StoreHasNoBounds { get; init; }
 
+    /// <summary>Every node sets <see cref="ElectionOptions.FailoverOnDisconnect"/> to false.</summary>
+    public bool WaitsForExpiry { get; init; }
+
     /// <summary>How many elections more each process takes part in.</summary>
     public int Sides { get; init; }
 

@@ -52,6 +52,12 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
             return new TakeAnswer.Outlast(outlasts, TimeSpan.FromMilliseconds(Math.Ceiling((last.Lease.Ticks - server.Age) / 1e4)));
         }
 
+        if (candidacy.WaitsForExpiry && last is { Released: false } && last.Id.Incarnation != candidacy.Id.Incarnation &&
+            $"{last.Token} {server.Epoch}" is var unexpired && unexpired != wish.Outlasted)
+        {
+            return new TakeAnswer.Outlast(unexpired, last.Lease);
+        }
+
         if ((last?.Token ?? 0) < wish.Alive || (wish.Alive > 0 && wish.Alive < _mark.Born))
             return new TakeAnswer.Forgotten();
         if (_waiters.Count(w => w.Key.Election == candidacy.Election && w.Value.Backend != backend.Pid && isOpen(w.Value.Backend) &&

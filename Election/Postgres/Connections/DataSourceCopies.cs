@@ -1,0 +1,117 @@
+using System.Reflection;
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>
+/// Creates connections that authenticate like those of the application's data source but have another connection string.
+/// </summary>
+/// <remarks>
+/// Npgsql's public <see cref="NpgsqlConnection.CloneWithAsync"/> drops root certificates, connection initializers and
+/// Kerberos options, and no public API exposes them, so they are copied by reflection. If a later Npgsql lacks one of
+/// the members, cloning is used instead. Type mappings and loggers are deliberately not copied: the store needs arrays
+/// even if the application's data source has none, and must not log every renewal as a command.
+/// </remarks>
+/// <param name="source">The application's data source.</param>
+/// <param name="runsInitializer">Whether new connections run its physical connection initializer.</param>
+internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitializer = true) : IDisposable
+{
+    private const BindingFlags Internal = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    private static readonly FieldInfo? SettingsField = PropertyField("Settings");
+    private static readonly MethodInfo? GetPassword =
+        typeof(NpgsqlDataSource).GetMethod("GetPassword", Internal, [typeof(bool), typeof(CancellationToken)]);
+
+    private static readonly FieldInfo?[] Initializers =
+        [PropertyField("ConnectionInitializer"), PropertyField("ConnectionInitializerAsync")];
+
+    private static readonly FieldInfo?[] PasswordProviders = [Field("_passwordProvider"), Field("_passwordProviderAsync")];
+
+    private static readonly FieldInfo?[] Security =
+    [
+        PropertyField("Configuration"),
+        PropertyField("TransportSecurityHandler"),
+        PropertyField("IntegratedSecurityHandler"),
+        PropertyField("SslClientAuthenticationOptionsCallback"),
+        .. PasswordProviders,
+    ];
+
+    private static readonly bool CanCopy =
+        GetPassword?.ReturnType == typeof(ValueTask<string?>) && Security.Concat(Initializers).All(f => f is not null);
+
+    private readonly Dictionary<string, NpgsqlDataSource> _copies = [];
+    private bool _disposed;
+
+    public NpgsqlDataSource Source => source;
+
+    public bool HasInitializer => CanCopy && runsInitializer && Initializers[0]!.GetValue(source) is not null;
+
+    /// <summary>Includes the value of <c>WithTargetSession</c>, which the connection string does not show.</summary>
+    public string? TargetSession =>
+        (SettingsField?.GetValue(source) as NpgsqlConnectionStringBuilder ?? NewSettings()).TargetSessionAttributes;
+
+    /// <summary>A copy of the application's settings, without the password.</summary>
+    public NpgsqlConnectionStringBuilder NewSettings() => new(source.ConnectionString) { Password = null };
+
+    public async Task<NpgsqlConnection> OpenAsync(NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken)
+    {
+        var connection = await CreateAsync(settings.ConnectionString, cancellationToken);
+        try
+        {
+            await connection.OpenAsync(cancellationToken);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_copies)
+        {
+            _disposed = true;
+            foreach (var copy in _copies.Values)
+                copy.Dispose();
+        }
+    }
+
+    private static FieldInfo? Field(string name) => typeof(NpgsqlDataSource).GetField(name, Internal);
+
+    private static FieldInfo? PropertyField(string name) => Field($"<{name}>k__BackingField");
+
+    private async Task<NpgsqlConnection> CreateAsync(string connectionString, CancellationToken cancellationToken)
+    {
+        if (!CanCopy)
+        {
+            await using var template = source.CreateConnection();
+            return await template.CloneWithAsync(connectionString, cancellationToken);
+        }
+
+        var copy = CopyFor(connectionString);
+        // A periodic provider or the application may have changed the password since the last connection.
+        if (PasswordProviders[0]!.GetValue(source) is null &&
+            await (ValueTask<string?>)GetPassword!.Invoke(source, [true, cancellationToken])! is { } password)
+        {
+            copy.Password = password;
+        }
+
+        return copy.CreateConnection();
+    }
+
+    private NpgsqlDataSource CopyFor(string connectionString)
+    {
+        lock (_copies)
+        {
+            ObjectDisposedException.ThrowIf(_disposed, typeof(PostgresStore));
+            if (_copies.TryGetValue(connectionString, out var copy))
+                return copy;
+            copy = NpgsqlDataSource.Create(connectionString);
+            foreach (var field in runsInitializer ? Security.Concat(Initializers) : Security)
+                field!.SetValue(copy, field.GetValue(source));
+            return _copies[connectionString] = copy;
+        }
+    }
+}

@@ -1,0 +1,80 @@
+using System.Data;
+using AspireElection.Timing;
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>A connection outside any pool. Its calls fail as soon as another server is known to be the primary.</summary>
+/// <param name="connection">The open connection.</param>
+/// <param name="primary">The server that it reached.</param>
+/// <param name="lease">The lease duration of the terms that it may hold.</param>
+/// <param name="clock">Delays the closing of an abandoned connection.</param>
+internal sealed class DedicatedSession(NpgsqlConnection connection, Primary primary, TimeSpan lease, TimeProvider clock)
+    : IAsyncDisposable
+{
+    private static readonly TimeSpan ShortestPatience = TimeSpan.FromMilliseconds(500);
+
+    private Task _call = Task.CompletedTask;
+
+    public NpgsqlConnection Connection => connection;
+
+    public bool IsOpen => connection.State == ConnectionState.Open && !primary.Replaced.IsCompleted;
+
+    /// <summary>How late a response may be before the store looks for a new primary.</summary>
+    public static TimeSpan PatienceFor(TimeSpan lease) =>
+        TimeSpan.FromTicks(Math.Clamp(lease.Ticks / 8, ShortestPatience.Ticks, PrimaryLocator.LongestPatience.Ticks));
+
+    /// <param name="statements">Uses <see cref="Connection"/>.</param>
+    /// <param name="expected">How long the statements may legitimately block in the server.</param>
+    public Task RunAsync(Func<Task> statements, TimeSpan expected = default) =>
+        primary.Failure is { } failure
+            ? Task.FromException(failure)
+            : primary.WaitAsync(_call = statements(), expected, PatienceFor(lease));
+
+    /// <inheritdoc cref="RunAsync"/>
+    public async Task<T> QueryAsync<T>(Func<Task<T>> statements, TimeSpan expected = default)
+    {
+        Task<T>? call = null;
+        await RunAsync(() => call = statements(), expected);
+        return await call!;
+    }
+
+    /// <summary>
+    /// Waits until it is woken, the time has come, or the server sends something. A read is pending meanwhile, so the
+    /// end of the session is noticed immediately.
+    /// </summary>
+    /// <returns>Why the session has ended, or null.</returns>
+    public async Task<Exception?> IdleAsync(Wake wake, long until)
+    {
+        var woken = wake.WaitUntilAsync(until).AsTask();
+        if (woken.IsCompleted)
+            return primary.Failure;
+        using var idle = new CancellationTokenSource();
+        var read = connection.State == ConnectionState.Open
+            ? connection.WaitAsync(idle.Token)
+            : Task.FromException(new NpgsqlException("the session has ended"));
+        var first = await Task.WhenAny(woken, read, primary.Replaced);
+        if (first != woken)
+            wake.Set();
+        // This cancels only the read. The session stays open.
+        if (first != read)
+            idle.Cancel();
+        await Task.WhenAll(woken, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return read.Exception?.InnerException ?? primary.Failure;
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        if (!primary.Replaced.IsCompleted)
+            return connection.DisposeAsync();
+        _ = CloseLaterAsync();
+        return default;
+    }
+
+    /// <summary>If the old server is alive, closing would release its locks before their leaders have stepped down.</summary>
+    private async Task CloseLaterAsync()
+    {
+        await Task.WhenAll(_call, Task.Delay(lease, clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

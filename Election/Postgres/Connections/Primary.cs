@@ -1,0 +1,52 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>One run of a primary server. It is replaced when a connection reaches a server that started at another time.</summary>
+internal sealed class Primary(string serverStart, PrimaryLocator locator, TimeProvider clock)
+{
+    private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public string ServerStart => serverStart;
+
+    /// <summary>The entry of the connection string through which it was last reached.</summary>
+    public string Host { get; set; } = "";
+
+    public Task Replaced => _replaced.Task;
+
+    /// <summary>The error of everything that was still using this server; null until it is replaced.</summary>
+    public Exception? Failure => Replaced.IsCompleted
+        ? new UnsuitableServerException("the server was restarted or another became the primary; reconnecting")
+        : null;
+
+    public void MarkReplaced() => _replaced.TrySetResult();
+
+    /// <summary>
+    /// Waits for a call to this server, but not after the server was replaced. Npgsql's own timeouts are too slow for a
+    /// failover: after the command timeout, it waits again for the unresponsive server to accept a cancellation.
+    /// </summary>
+    /// <param name="call">A call that ends by its own timeout at the latest.</param>
+    /// <param name="expected">How long the call may legitimately block in the server.</param>
+    /// <param name="patience">How much longer it may take before other hosts are checked for a new primary.</param>
+    public async Task WaitAsync(Task call, TimeSpan expected, TimeSpan patience)
+    {
+        var either = Task.WhenAny(call, Replaced);
+        Task<bool>? probe = null;
+        for (var limit = expected + patience; !await either.CompletesWithinAsync(limit, clock); limit = patience)
+        {
+            // If the server accepts connections, it is only slow, and more probes would add to its load.
+            if (probe is not { IsCompleted: true } || !await probe)
+                probe = locator.ProbeAsync(patience);
+        }
+
+        if (!call.IsCompleted)
+        {
+            _ = IgnoreAsync(call);
+            throw Failure!;
+        }
+
+        await call;
+    }
+
+    private static async Task IgnoreAsync(Task call) => await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

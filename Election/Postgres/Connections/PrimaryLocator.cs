@@ -1,0 +1,133 @@
+using AspireElection.Timing;
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>Connects to the primary among the configured hosts, and notices when another server has replaced it.</summary>
+internal sealed class PrimaryLocator : IDisposable
+{
+    /// <summary>How long a host may be unresponsive before the others are tried, unless the lease duration is short.</summary>
+    public static readonly TimeSpan LongestPatience = TimeSpan.FromSeconds(2);
+
+    private const string Identify = """
+        SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on',
+            extract(epoch FROM pg_postmaster_start_time())::text
+        """;
+
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _closing = new();
+    private readonly DataSourceCopies _copies;
+    private readonly PostgresErrors _errors;
+    private readonly TimeProvider _clock;
+    private readonly string[] _hosts;
+    private volatile Primary? _current;
+    private Task<bool>? _probe;
+
+    public PrimaryLocator(DataSourceCopies copies, PostgresErrors errors, TimeProvider clock)
+    {
+        (_copies, _errors, _clock) = (copies, errors, clock);
+        _hosts = [.. (copies.NewSettings().Host ?? "").Split(',', StringSplitOptions.TrimEntries).Distinct()];
+    }
+
+    public bool HasSeveralHosts => _hosts.Length > 1;
+
+    /// <summary>The server that the most recent connection reached.</summary>
+    public Primary? Current => _current;
+
+    /// <summary>The application's settings, for one host.</summary>
+    public NpgsqlConnectionStringBuilder SettingsFor(string host)
+    {
+        var settings = _copies.NewSettings();
+        (settings.Host, settings.TargetSessionAttributes, settings.Enlist) = (host, null, false);
+        // Multiplexed connections are never reset, so an initializer may rely on that.
+        settings.NoResetOnClose |= settings.Multiplexing;
+        settings.Multiplexing = false;
+        return settings;
+    }
+
+    /// <summary>Opens a connection outside any pool.</summary>
+    /// <param name="configure">Changes the application's settings for this connection.</param>
+    /// <param name="patience">How long the last known primary may take before the next host is tried too.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public async Task<(NpgsqlConnection Connection, Primary Primary)> ConnectAsync(
+        Action<NpgsqlConnectionStringBuilder>? configure, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        var known = _current;
+        // The first connection of a process is slow, and must not skip a host because of that.
+        var delay = known is null ? LongestPatience : patience;
+        var reached = await HostRace.RunAsync(
+            [.. _hosts.OrderBy(host => host != known?.Host)],
+            (host, abandoned) => ConnectToAsync(host, configure, abandoned),
+            delay,
+            _clock,
+            failures => HasSeveralHosts ? _errors.NoPrimary(failures) : failures.Values.Single(),
+            cancellationToken);
+        lock (_gate)
+        {
+            if (_current?.ServerStart != reached.ServerStart)
+            {
+                _current?.MarkReplaced();
+                _current = new Primary(reached.ServerStart, this, _clock);
+            }
+
+            _current.Host = reached.Host;
+            return (reached.Connection, _current);
+        }
+    }
+
+    /// <summary>Checks which server is the primary now. Concurrent callers share one check.</summary>
+    /// <returns>Whether a primary was reached. The task never fails.</returns>
+    public Task<bool> ProbeAsync(TimeSpan patience)
+    {
+        lock (_gate)
+        {
+            if (_probe is not { IsCompleted: false })
+                _ = Apart.Start(() => _probe = Task.Run(() => TryConnectAsync(patience)));
+            return _probe!;
+        }
+    }
+
+    public void Dispose()
+    {
+        _ = _closing.CancelAsync();
+        _copies.Dispose();
+    }
+
+    private async Task<bool> TryConnectAsync(TimeSpan patience)
+    {
+        try
+        {
+            await (await ConnectAsync(null, patience, _closing.Token)).Connection.DisposeAsync();
+            return true;
+        }
+        catch (Exception)
+        {
+            // The statement that prompted the probe reports the outage.
+            return false;
+        }
+    }
+
+    private async Task<HostConnection> ConnectToAsync(
+        string host, Action<NpgsqlConnectionStringBuilder>? configure, CancellationToken cancellationToken)
+    {
+        var settings = SettingsFor(host);
+        settings.Pooling = false;
+        configure?.Invoke(settings);
+        var connection = await _copies.OpenAsync(settings, cancellationToken);
+        try
+        {
+            var (isStandby, isReadOnly, start) = (await connection.QueryAsync(
+                [new(Identify)], row => (row.GetBoolean(0), row.GetBoolean(1), row.GetString(2)), cancellationToken))[0];
+            if (isStandby)
+                throw new UnsuitableServerException("it is a standby, whose locks the primary does not see; connect to the primary");
+            if (isReadOnly && HasSeveralHosts && _copies.TargetSession == "read-write")
+                throw new UnsuitableServerException("it is read-only, and the target session is read-write");
+            return new HostConnection(host, connection, start);
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+}

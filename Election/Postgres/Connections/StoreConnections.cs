@@ -1,0 +1,97 @@
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>Opens the connections of one store.</summary>
+internal sealed class StoreConnections : IDisposable
+{
+    /// <summary>How many pooled connections the store uses concurrently, however many elections it has.</summary>
+    public const int PoolSize = 4;
+
+    private const string FailedStatement = "Include Failed Batched Command";
+
+    private readonly DataSourceCopies _copies;
+    private readonly PrimaryLocator _locator;
+    private readonly TimeProvider _clock;
+
+    public StoreConnections(NpgsqlDataSource source, PostgresErrors errors, TimeProvider clock)
+    {
+        _copies = new DataSourceCopies(source);
+        _locator = new PrimaryLocator(_copies, errors, clock);
+        _clock = clock;
+    }
+
+    public NpgsqlDataSource Source => _copies.Source;
+
+    /// <summary>The schema of the tables; null for the user's search path.</summary>
+    public string? Schema { get; set; }
+
+    public bool BehindSessionPooler { get; set; }
+
+    public bool HasInitializer => _copies.HasInitializer;
+
+    public bool HasSeveralHosts => _locator.HasSeveralHosts;
+
+    /// <summary>
+    /// Opens a session outside the application's pool. A pooled session could be lent out while it holds a lease, and
+    /// the application's keep-alive statements or multiplexing would keep the session of a stalled leader alive.
+    /// </summary>
+    /// <param name="lease">How long the connection may be idle before the operating system checks it.</param>
+    /// <param name="timeout">The default command timeout.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public async Task<DedicatedSession> OpenSessionAsync(TimeSpan lease, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var (connection, primary) = await _locator.ConnectAsync(Configure, DedicatedSession.PatienceFor(lease), cancellationToken);
+        return new DedicatedSession(connection, primary, lease, _clock);
+
+        void Configure(NpgsqlConnectionStringBuilder settings)
+        {
+            settings.KeepAlive = 0;
+            // An earlier check could end a session whose leader is still within its trust window.
+            settings.TcpKeepAlive = true;
+            settings.TcpKeepAliveTime = Sql.Seconds(lease);
+            settings.TcpKeepAliveInterval = Sql.Seconds(lease / 3);
+            settings.CommandTimeout = Sql.Seconds(timeout);
+            // A cancelled statement ends its session without waiting for a server that may hang.
+            settings.CancellationTimeout = -1;
+            settings.MaxAutoPrepare = 0;
+            // Npgsql 10 reports which statement of a batch failed only on request.
+            if (settings.ContainsKey(FailedStatement))
+                settings[FailedStatement] = true;
+        }
+    }
+
+    /// <summary>
+    /// Runs statements on a pooled connection. With several hosts, the pool is the store's own and follows the primary:
+    /// the application's pool may lead to a standby, and keeps its connections to an unresponsive host.
+    /// </summary>
+    public async Task<T> UsePooledAsync<T>(Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
+    {
+        if (!HasSeveralHosts)
+            return await RunAsync(Source.OpenConnectionAsync(cancellationToken).AsTask());
+        if (_locator.Current is null)
+            await (await _locator.ConnectAsync(null, PrimaryLocator.LongestPatience, cancellationToken)).Connection.DisposeAsync();
+        var primary = _locator.Current!;
+        var settings = _locator.SettingsFor(primary.Host);
+        (settings.Pooling, settings.MinPoolSize, settings.MaxPoolSize) = (true, 0, PoolSize);
+        var call = RunAsync(_copies.OpenAsync(settings, cancellationToken));
+        try
+        {
+            await primary.WaitAsync(call, TimeSpan.Zero, PrimaryLocator.LongestPatience);
+            return await call;
+        }
+        catch (NpgsqlException exception) when (PostgresErrors.SuggestsFailover(exception))
+        {
+            _ = _locator.ProbeAsync(PrimaryLocator.LongestPatience);
+            throw;
+        }
+
+        async Task<T> RunAsync(Task<NpgsqlConnection> opening)
+        {
+            await using var connection = await opening;
+            return await statements(connection);
+        }
+    }
+
+    public void Dispose() => _locator.Dispose();
+}

@@ -1,0 +1,57 @@
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>Finds out whether a connection keeps one backend to itself. Changes nothing on the server.</summary>
+internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors errors)
+{
+    /// <summary>Several, because a load balancer may send each to another instance of the pooler.</summary>
+    private const int OtherConnections = 4;
+    private const int RoundsPerConnection = 5;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The process ID of the connection's backend, or null if other clients may share that backend.</summary>
+    public async Task<int?> FindExclusiveBackendAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        var backend = await BackendOfAsync(connection, cancellationToken);
+        // A pooler reports a made-up process ID when a client connects.
+        return backend == connection.ProcessID ||
+            (connections.BehindSessionPooler && await KeepsBackendAsync(connection, backend, cancellationToken))
+            ? backend
+            : null;
+    }
+
+    public StoreUnavailableException Refusal() => errors.Unfit(connections.BehindSessionPooler
+        ? "the pooler shares server sessions between clients, so it cannot hold a lock for one of them; " +
+            "connect to the server directly, or set pool_mode to session and keep its server_reset_query"
+        : "the connection goes through a pooler; connect to the server directly, " +
+            "or set BehindSessionPooler if the pooler runs in session mode (transaction mode cannot work)");
+
+    private static async Task<int> BackendOfAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        (int)(await connection.RunAsync([new("SELECT pg_backend_pid()")], cancellationToken))!;
+
+    /// <summary>
+    /// In transaction mode, the backend returns to the pool after each statement. A pooler that reuses the most recent
+    /// backend then gives it to the other connection, and one that rotates gives this connection a different one.
+    /// Other clients can hide both by chance in one round, but not in all of them.
+    /// </summary>
+    private async Task<bool> KeepsBackendAsync(NpgsqlConnection connection, int backend, CancellationToken cancellationToken)
+    {
+        for (var opened = 0; opened < OtherConnections; opened++)
+        {
+            await using var other = await connections.OpenSessionAsync(Timeout, Timeout, cancellationToken);
+            for (var round = 0; round < RoundsPerConnection; round++)
+            {
+                if (await BackendOfAsync(connection, cancellationToken) != backend ||
+                    await BackendOfAsync(connection, cancellationToken) != backend ||
+                    await other.QueryAsync(() => BackendOfAsync(other.Connection, cancellationToken)) == backend)
+                {
+                    return false;
+                }
+            }
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,87 @@
+using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Tests.Servers;
+using Npgsql;
+
+namespace AspireElection.Stores.Tests.Postgres;
+
+/// <summary>The store connects as the application's data source does, and leaves that data source's pool unchanged.</summary>
+[Collection(SharedPostgres.Name)]
+public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(server)
+{
+    private readonly string _name = $"n{Guid.NewGuid():N}";
+
+    [Theory]
+    [InlineData("No Reset On Close=true")]
+    [InlineData("Multiplexing=true")]
+    public async Task The_schema_does_not_stay_on_a_pooled_connection(string pooling)
+    {
+        var source = Keep(NpgsqlDataSource.Create($"{Server.ConnectionString};Maximum Pool Size=1;{pooling}"));
+        var store = Keep(new PostgresStore(source, Clock) { Schema = _name });
+        var grant = await Acquire(store, Stand("node-1"));
+        await store.WriteAsync(grant.Term, "key", "value", Ending);
+        Assert.Equal("value", (await store.ReadAsync(Election, "", Ending))["key"]);
+        await using var settings = source.CreateCommand("SELECT concat(current_schema(), ' ', current_setting('synchronous_commit'))");
+        Assert.Equal($"public {await AskAsync<string>("SHOW synchronous_commit")}", await settings.ExecuteScalarAsync());
+        Assert.Equal(1, await AskAsync<long>($"SELECT count(*) FROM {_name}.election_ledger"));
+    }
+
+    [Fact]
+    public async Task A_login_that_gets_its_permissions_from_the_initializer_elects()
+    {
+        await Server.QueryAsync($"""
+            CREATE ROLE {_name}_owner; CREATE SCHEMA {_name} AUTHORIZATION {_name}_owner;
+            CREATE ROLE {_name} LOGIN NOINHERIT PASSWORD 'secret' IN ROLE {_name}_owner
+            """);
+        var login = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Username = _name, Password = "secret" };
+        await Acquire(WithInitializer(login.ConnectionString, $"SET ROLE {_name}_owner; SET search_path = {_name}"), Stand("node-1"));
+        Assert.Equal("node-1", await AskAsync<string>($"SELECT node_id FROM {_name}.election_terms"));
+    }
+
+    [Fact]
+    public async Task An_initializer_does_not_move_an_election_away_from_nodes_that_do_not_run_it()
+    {
+        await Server.QueryAsync($"CREATE SCHEMA {_name}");
+        var earlierRelease = NewStore();
+        var grant = await Acquire(earlierRelease, Stand("node-1"));
+        var next = Acquire(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"), Stand("node-2"));
+        await UntilWaiting(1);
+        Assert.False(next.IsCompleted);
+        await earlierRelease.ReleaseAsync(grant.Term, Ending);
+        Assert.True((await next).GivenBack);
+    }
+
+    [Theory]
+    [InlineData("provider")]
+    [InlineData("periodic provider")]
+    [InlineData("changed later")]
+    public async Task The_current_password_of_the_data_source_is_used(string from)
+    {
+        var withoutPassword = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Password = null };
+        var builder = new NpgsqlDataSourceBuilder(withoutPassword.ConnectionString);
+        if (from == "provider")
+            builder.UsePasswordProvider(_ => Server.Password, (_, _) => ValueTask.FromResult(Server.Password));
+        if (from == "periodic provider")
+            builder.UsePeriodicPasswordProvider((_, _) => ValueTask.FromResult(Server.Password), LongLease, LongLease);
+        var source = Keep(builder.Build());
+        var store = Keep(new PostgresStore(source, Clock));
+        if (from == "changed later")
+        {
+            Assert.Contains("No password has been provided", await Refused(store), StringComparison.Ordinal);
+            source.Password = Server.Password;
+        }
+
+        await Acquire(store, Stand("node-1"));
+    }
+
+    private PostgresStore WithInitializer(string connectionString, string sql)
+    {
+        var builder = new NpgsqlDataSourceBuilder($"{connectionString};No Reset On Close=true").UsePhysicalConnectionInitializer(
+            _ => throw new NotSupportedException(),
+            async connection =>
+            {
+                await using var command = new NpgsqlCommand(sql, connection);
+                await command.ExecuteNonQueryAsync();
+            });
+        return Keep(new PostgresStore(Keep(builder.Build()), Clock));
+    }
+}

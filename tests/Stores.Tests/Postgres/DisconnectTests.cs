@@ -1,0 +1,62 @@
+using AspireElection.Faults.Harness;
+using AspireElection.Hosting;
+using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Core;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Stores.Tests.Postgres;
+
+/// <summary>What the end of a leader's session means, by <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
+[Collection(SharedPostgres.Name)]
+public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(server)
+{
+    [Fact]
+    public async Task With_false_a_node_that_arrives_after_the_session_ended_waits_for_the_leaders_lease_duration()
+    {
+        var lease = TestLeases.Short;
+        await Acquire(NewStore(), Stand("node-1", lease));
+        var ended = Clock.GetTimestamp();
+        await TerminateHolderAsync();
+        var next = await Acquire(NewStore(), Waiting("node-2", lease / 2));
+        Assert.InRange(Clock.GetElapsedTime(ended, next.AnchoredAt), lease, TimeSpan.MaxValue);
+    }
+
+    [Fact]
+    public async Task With_false_a_release_and_a_reconnecting_leader_do_not_wait()
+    {
+        var (store, candidacy) = (NewStore(), Waiting("node-1", LongLease));
+        var first = await Acquire(store, candidacy);
+        await TerminateHolderAsync();
+        await Until(async () => await TryRenewAsync(store, first.Term) == RenewAnswer.Lost, "the leader notices");
+        var second = await Acquire(store, candidacy);
+
+        var next = Acquire(NewStore(), Waiting("node-2", LongLease));
+        await UntilWaiting(1);
+        await store.ReleaseAsync(second.Term, Ending);
+        Assert.True((await next).GivenBack);
+    }
+
+    [Fact]
+    public async Task By_default_the_failover_is_immediate_and_the_log_counts_from_the_end_of_the_session()
+    {
+        await using var proxy = new TcpProxy(Server.Port);
+        await Acquire(NewStore(Through(proxy)), Stand("node-1"));
+        var log = new KeptLog();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(log);
+        builder.AddElection(Election, options => (options.NodeId, options.Rehearses) = ("node-2", false)).UsePostgres(Source);
+        using var host = builder.Build();
+        await host.StartAsync(Ending);
+        await UntilWaiting(1);
+        await Until(() => host.GetElection(Election).Leader is not null, "node-2 sees the leader");
+
+        proxy.Cut();
+        await Until(() => string.Concat(log.Lines).Contains("Nobody led", StringComparison.Ordinal), "the failover is logged");
+        Assert.Matches(@"node-1 lost its database session; node-2 leads .* Nobody led for \d+\.\d\d s after that", string.Concat(log.Lines));
+        await host.StopAsync(Ending);
+    }
+
+    private Candidacy Waiting(string node, TimeSpan lease) =>
+        new(Election, new CandidateId(node, $"{node}-first"), lease) { WaitsForExpiry = true };
+}

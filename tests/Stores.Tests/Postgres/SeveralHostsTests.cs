@@ -1,0 +1,70 @@
+using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Tests.Servers;
+using Npgsql;
+
+namespace AspireElection.Stores.Tests.Postgres;
+
+/// <summary>A connection string with a primary and a standby.</summary>
+public sealed class SeveralHostsTests : HarmedServerFacts
+{
+    private static readonly TimeSpan s_lease = TestLeases.Short;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false, Traits = ["Run", "all"])]
+    public async Task A_node_leads_on_the_promoted_standby_while_the_old_primary_is_unresponsive(bool isFollower)
+    {
+        await Acquire(NewStore(), Stand("earlier", s_lease, election: "earlier"));
+        var standby = Keep(await PostgresServer.StandbyOfAsync(Server));
+        // Npgsql's own timeouts are too long to help. The standby comes first, and only the data source knows the target.
+        var hosts = new NpgsqlConnectionStringBuilder(Server.ConnectionString)
+        {
+            Host = $"127.0.0.1:{standby.Port},127.0.0.1:{Server.Port}",
+            Timeout = 120,
+            CommandTimeout = 120,
+        };
+        var source = Keep(new NpgsqlDataSourceBuilder(hosts.ConnectionString).BuildMultiHost());
+        var store = Keep(new PostgresStore(source.WithTargetSession(TargetSessionAttributes.Primary), Clock));
+        var leader = await StartAsync(isFollower ? NewStore() : store, "node-1");
+        await Until(() => leader is { IsLeader: true, Members.Count: > 0 }, "node-1 leads");
+        var node = isFollower ? await StartAsync(store, "node-2") : leader;
+        await UntilWaiting(isFollower ? 1 : 0);
+        var before = leader.Leadership!.Token;
+        await Server.QueryAsync("SELECT pg_switch_wal()");
+        await Until(async () => await standby.QueryAsync($"SELECT true FROM election_terms WHERE token = {before}") is true, "the standby has the term");
+
+        Server.Freeze();
+        Assert.Equal(true, await standby.QueryAsync("SELECT pg_promote()"));
+        var promoted = Clock.GetTimestamp();
+        await Wait.UntilAsync(() => node.Leadership?.Token > before, "a new term begins", within: TimeSpan.FromSeconds(40));
+        var took = Since(promoted);
+        TestContext.Current.TestOutputHelper?.WriteLine($"A new term began {took.TotalSeconds:0.0} s after the promotion.");
+        TimingBounds.AssertAtMost(s_lease * 2, took, "The failover");
+        Assert.False(isFollower && leader.IsLeader);
+        await store.WriteAsync(node.Leadership!.Term, "key", "value", Ending).AsTask().WaitAsync(Bound);
+        Assert.Equal("value", await standby.QueryAsync("SELECT value FROM election_ledger WHERE key = 'key'"));
+        Server.Continue();
+    }
+
+    [Fact]
+    public async Task The_error_names_each_host_and_its_failure()
+    {
+        using var absent = new RefusingPort();
+        var hosts = new NpgsqlConnectionStringBuilder(Server.ConnectionString)
+        {
+            Host = $"127.0.0.1:{absent.Port},127.0.0.1:{Server.Port}",
+            Password = "wrong-secret",
+        };
+        var message = await Refused(NewStore(hosts.ConnectionString));
+        Assert.Contains($"[127.0.0.1:{absent.Port}] not reached (", message, StringComparison.Ordinal);
+        Assert.Contains($"[127.0.0.1:{Server.Port}] password authentication failed", message, StringComparison.Ordinal);
+        Assert.DoesNotContain("wrong-secret", message, StringComparison.Ordinal);
+    }
+
+    private async Task<Candidate> StartAsync(PostgresStore store, string id)
+    {
+        var node = Keep(new Candidate(Election, store, new ElectionOptions { NodeId = id, LeaseDuration = s_lease }));
+        await node.StartAsync();
+        return node;
+    }
+}

@@ -1,0 +1,48 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using AspireElection.Stores.Postgres;
+using Npgsql;
+
+namespace AspireElection.Stores.Tests.Postgres;
+
+public sealed class TlsTests : HarmedServerFacts
+{
+    [Fact]
+    public async Task The_root_certificate_of_the_data_source_is_trusted_and_a_missing_one_is_named()
+    {
+        var verifying = $"{Server.ConnectionString};SSL Mode=VerifyFull";
+        Assert.Contains("No SSL enabled connection", await Refused(NewStore(verifying)), StringComparison.Ordinal);
+        using var certificate = await EnableTlsAsync();
+
+        var untrusted = await Refused(NewStore(verifying));
+        Assert.Contains("the TLS handshake failed (The remote certificate", untrusted, StringComparison.Ordinal);
+        Assert.DoesNotContain("running", untrusted, StringComparison.Ordinal);
+
+        var source = Keep(new NpgsqlDataSourceBuilder(verifying).UseRootCertificate(certificate).Build());
+        var store = Keep(new PostgresStore(source, Clock));
+        var grant = await Acquire(store, Stand("node-1"));
+        await using var observer = store.ObserveAsync(Election, Ending).GetAsyncEnumerator(Ending);
+        Assert.True(await observer.MoveNextAsync().AsTask().WaitAsync(Bound));
+        Assert.Equal(grant.Term.Token, observer.Current.Leader?.Term);
+    }
+
+    private async Task<X509Certificate2> EnableTlsAsync()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=postgres", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        names.AddDnsName("localhost");
+        request.CertificateExtensions.Add(names.Build());
+        var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        // The server writes the file itself, because it must own its key.
+        await Server.QueryAsync($"""
+            COPY (SELECT string_to_table('{certificate.ExportCertificatePem()}' || chr(10) || '{key.ExportPkcs8PrivateKeyPem()}', chr(10)))
+            TO PROGRAM 'umask 077 && tee server.crt > server.key'
+            """);
+        await Server.QueryAsync("ALTER SYSTEM SET ssl = on");
+        await Server.RestartAsync(keepData: true);
+        return certificate;
+    }
+}
