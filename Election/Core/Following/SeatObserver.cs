@@ -14,7 +14,7 @@ internal sealed class SeatObserver(ElectionContext with)
     private readonly LastLeader _lastLeader = new(with);
     private Leader? _former;
     private long _highestTerm;
-    private (long Term, string How)? _ended;
+    private (long Term, string? How) _ended;
     private long _begunTerm;
     private Leader? _gave;
     private long _gaveUntil;
@@ -64,7 +64,7 @@ internal sealed class SeatObserver(ElectionContext with)
                 Leaderless = seen.Leaderless ?? Gap(),
                 CutOff = grant.GivenBack == false,
                 SinceSessionEnded = grant.SinceSessionEnded,
-                Ended = _ended is { } ended && seen.Previous?.Term == ended.Term ? ended.How : null,
+                Ended = seen.Previous?.Term == _ended.Term ? _ended.How : null,
                 Granted = Clock.GetElapsedTime(grant.AnchoredAt),
                 LeadsAt = Clock.GetTimestamp(),
             };

@@ -25,7 +25,7 @@ internal sealed record Succession
     public bool IsLeast { get; init; }
 
     /// <inheritdoc cref="Grant.SinceSessionEnded"/>
-    public TimeSpan? SinceSessionEnded { get; init; }
+    public TimeSpan SinceSessionEnded { get; init; }
 
     /// <summary>From the request that the store confirmed to now.</summary>
     public TimeSpan Granted { get; init; }

@@ -63,7 +63,7 @@ internal sealed class TermRecording(
     private void LogFailover(Transition transition)
     {
         // A session's end does not show whether its leader crashed or had been frozen, so the time counts from that end.
-        var (ending, gap) = held.Succession.SinceSessionEnded is { } since
+        var (ending, gap) = held.Succession.SinceSessionEnded is { Ticks: > 0 } since
             ? ("lost its database session", FormattableString.Invariant($"{since.TotalSeconds:0.00} s after that"))
             : (transition.EndingInWords, transition.GapInWords);
         ElectionLog.TookOver(logger, transition.PreviousNode!, ending, held.Term.Candidate.NodeId, held.Term.Election, held.Token, gap);

@@ -20,8 +20,7 @@ public sealed partial class Candidate
                     ElectionLog.Stands(Logger, Id.NodeId, Election, Store.Kind, Promise);
                 }
 
-                // A local for the grant would keep it in memory for the whole term.
-                if (await BeginAsync(await _campaign.StandAsync()) is { } leaderLoop)
+                if (await _campaign.StandAsync() is { } grant && await BeginAsync(grant) is { } leaderLoop)
                 {
                     await leaderLoop.RunAsync(_work is null ? _whileLeading : [.. _whileLeading, .. _work]);
                     await AfterAsync(leaderLoop.Leadership);
@@ -53,11 +52,9 @@ public sealed partial class Candidate
         await _campaign.PauseAsync(Times.Lease);
     }
 
-    /// <summary>Begins to lead; null if there is no grant or it came too late.</summary>
-    private async Task<LeaderLoop?> BeginAsync(Grant? grant)
+    /// <summary>Begins to lead; null where the grant came too late.</summary>
+    private async Task<LeaderLoop?> BeginAsync(Grant grant)
     {
-        if (grant is null)
-            return null;
         var window = new TrustWindow(Clock, grant.AnchoredAt + Times.Trust.ToTicksOf(Clock));
         var leadership = new Leadership(grant.Term, Clock.GetUtcNow(), window, Clock, _with.Threads, this)
         {

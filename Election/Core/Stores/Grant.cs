@@ -18,6 +18,6 @@ public sealed record Grant(Term Term, long AnchoredAt)
     /// </summary>
     public bool? GivenBack { get; init; }
 
-    /// <summary>The time since the previous leader's session ended without a release, if the store witnessed that.</summary>
-    internal TimeSpan? SinceSessionEnded { get; init; }
+    /// <summary>The time since the previous leader's session ended without a release; zero unless the store witnessed that.</summary>
+    internal TimeSpan SinceSessionEnded { get; init; }
 }

@@ -54,7 +54,6 @@ public sealed class ElectionTelemetry
     private readonly string _store;
     private readonly bool _tellsElections;
     private readonly bool _isMuted;
-    private readonly Lock _gate = new();
     private long _termBefore;
     private TimeSpan _led;
     private TimeSpan _toldLed;
@@ -144,7 +143,7 @@ public sealed class ElectionTelemetry
 
     internal void LostLeadership(TimeSpan duration, LossReason reason)
     {
-        lock (_gate)
+        lock (this)
             _led += duration;
         Count(Transitions, With("reason", Text(reason)));
         Record(LeadershipDuration, duration, With("reason", Text(reason)));
@@ -222,7 +221,7 @@ public sealed class ElectionTelemetry
     {
         get
         {
-            lock (_gate)
+            lock (this)
             {
                 var led = _led + (_candidate.Leadership?.Age ?? TimeSpan.Zero);
                 return (_toldLed = led > _toldLed ? led : _toldLed).TotalSeconds;

@@ -67,7 +67,7 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
         var grant = new Grant(line.Seat.Term, anchor)
         {
             GivenBack = taken.GivenBack,
-            SinceSessionEnded = taken.GivenBack == false && line.HolderEndedAt is { } ended ? clock.GetElapsedTime(ended) : null,
+            SinceSessionEnded = taken.GivenBack == false && line.HolderEndedAt is { } ended ? clock.GetElapsedTime(ended) : default,
         };
         line.HolderEndedAt = null;
         if (!waiter.TrySetResult(grant))
