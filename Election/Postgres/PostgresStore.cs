@@ -54,13 +54,14 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
         _clock = clock;
         _connections = new StoreConnections(dataSource, errors, clock);
         var schema = new PostgresSchema(_connections, errors);
+        var pooler = new PoolerCheck(_connections, errors);
         var standing = new StandingMembers(clock);
         _pool = new PooledStatements(_connections, schema, errors, clock);
         _membership = new PostgresMembership(_pool, standing);
         _ledger = new PostgresLedger(_pool);
-        _observation = new PostgresObservation(() => new ListeningSession(_connections, schema, errors, clock), errors, clock, ElectionThreads.OfProcess);
+        _observation = new PostgresObservation(() => new ListeningSession(_connections, pooler, schema, clock), errors, clock, ElectionThreads.OfProcess);
         _observers = new Observations(Kind, _observation.WatchOf);
-        _seats = new PostgresSeats(new SeatServer(_connections, schema, _pool, _observation, standing, errors, clock), errors, clock, ElectionThreads.OfProcess);
+        _seats = new PostgresSeats(new SeatServer(_connections, pooler, schema, _pool, _observation, standing, errors, clock), errors, clock, ElectionThreads.OfProcess);
     }
 
     /// <inheritdoc cref="PostgresStoreOptions.BehindSessionPooler"/>

@@ -1,3 +1,6 @@
+using System.Globalization;
+using AspireElection.Timing;
+
 namespace AspireElection;
 
 /// <summary>
@@ -39,7 +42,8 @@ internal sealed class Campaign
             var candidacy = Present();
             var requested = _with.StoreTime.Now;
             var grant = _with.StoreTime.FromStore(await _with.Store.AcquireAsync(candidacy, standing.Token), requested);
-            ThrowIfOfAnotherClock(grant, requested.Own);
+            if (IsOfAnotherClock(grant, requested.Own))
+                await RefuseAsync(grant);
             _with.Telemetry.CampaignEnded(_with.Clock.GetElapsedTime(standsSince), null);
             _pause.Reset();
             _with.Health.Reached();
@@ -103,17 +107,20 @@ internal sealed class Campaign
     /// A store from outside this library, or a wrapper around a store, does not report its clock. A trust window that
     /// starts in the future or long before the campaign shows that it uses a different one.
     /// </summary>
-    private void ThrowIfOfAnotherClock(Grant grant, long requestedAt)
+    private bool IsOfAnotherClock(Grant grant, long requestedAt) =>
+        _with.Store is not IStoreClock { Clock: not null } &&
+        (grant.AnchoredAt > _with.Clock.GetTimestamp() || _with.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _with.Times.Lease);
+
+    /// <summary>Releases the lease, so that other nodes do not wait for it, and throws.</summary>
+    private async Task RefuseAsync(Grant grant)
     {
         var (clock, lease) = (_with.Clock, _with.Times.Lease);
-        if (_with.Store is IStoreClock { Clock: not null } ||
-            (grant.AnchoredAt <= clock.GetTimestamp() && clock.GetElapsedTime(grant.AnchoredAt, requestedAt) <= lease))
-        {
-            return;
-        }
-
-        throw new StoreUnavailableException(FormattableString.Invariant(
-            $"The {_with.Store.Kind} store dated a lease {clock.GetElapsedTime(clock.GetTimestamp(), grant.AnchoredAt).TotalSeconds:+0.###;-0.###} s from now, so it uses another clock than the candidate. Create the store with BootClock.Instance."));
+        var offset = clock.GetElapsedTime(clock.GetTimestamp(), grant.AnchoredAt);
+        using var limit = new CancellationTokenSource(lease, clock);
+        await _with.Store.ReleaseAsync(grant.Term, limit.Token).Within(lease, clock);
+        throw new StoreUnavailableException(string.Create(
+            CultureInfo.InvariantCulture,
+            $"The {_with.Store.Kind} store dated a lease {offset.TotalSeconds:+0.###;-0.###} s from now, so its clock is not the candidate's. Create the store with BootClock.Instance."));
     }
 
     /// <summary>The node as it stands now, with all that it knows of the seat.</summary>

@@ -18,7 +18,6 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
 {
     private const BindingFlags Internal = BindingFlags.Instance | BindingFlags.NonPublic;
 
-    private static readonly FieldInfo? SettingsField = PropertyField("Settings");
     private static readonly MethodInfo? GetPassword =
         typeof(NpgsqlDataSource).GetMethod("GetPassword", Internal, [typeof(bool), typeof(CancellationToken)]);
 
@@ -45,10 +44,6 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
     public NpgsqlDataSource Source => source;
 
     public bool HasInitializer => CanCopy && runsInitializer && Initializers[0]!.GetValue(source) is not null;
-
-    /// <summary>Includes the value of <c>WithTargetSession</c>, which the connection string does not show.</summary>
-    public string? TargetSession =>
-        (SettingsField?.GetValue(source) as NpgsqlConnectionStringBuilder ?? NewSettings()).TargetSessionAttributes;
 
     /// <summary>A copy of the application's settings, without the password.</summary>
     public NpgsqlConnectionStringBuilder NewSettings() => new(source.ConnectionString) { Password = null };

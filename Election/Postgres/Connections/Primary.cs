@@ -5,12 +5,20 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>One run of a primary server. It is replaced when a connection reaches a server that started at another time.</summary>
 internal sealed class Primary(string serverStart, PrimaryLocator locator, TimeProvider clock)
 {
+    private static readonly TimeSpan RarestProbe = TimeSpan.FromSeconds(10);
+
     private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public string ServerStart => serverStart;
 
     /// <summary>The entry of the connection string through which it was last reached.</summary>
     public string Host { get; set; } = "";
+
+    /// <summary>The start time of the server that this one replaced.</summary>
+    public string? PredecessorStart { get; init; }
+
+    /// <summary>Whether the last attempt to connect to it failed.</summary>
+    public bool IsUnreachable { get; set; }
 
     public Task Replaced => _replaced.Task;
 
@@ -34,9 +42,10 @@ internal sealed class Primary(string serverStart, PrimaryLocator locator, TimePr
         Task<bool>? probe = null;
         for (var limit = expected + patience; !await either.CompletesWithinAsync(limit, clock); limit = patience)
         {
-            // If the server accepts connections, it is only slow, and more probes would add to its load.
-            if (probe is not { IsCompleted: true } || !await probe)
-                probe = locator.ProbeAsync(patience);
+            // If the server accepts connections, it is only slow, and frequent probes would add to its load.
+            if (probe is { IsCompleted: true } && await probe && patience < RarestProbe)
+                patience *= 2;
+            probe = locator.ProbeAsync(patience);
         }
 
         if (!call.IsCompleted)

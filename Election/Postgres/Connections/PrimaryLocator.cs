@@ -9,9 +9,12 @@ internal sealed class PrimaryLocator : IDisposable
     /// <summary>How long a host may be unresponsive before the others are tried, unless the lease duration is short.</summary>
     public static readonly TimeSpan LongestPatience = TimeSpan.FromSeconds(2);
 
+    // A switchover may make the old primary read-only. A user who is read-only everywhere can still observe.
     private const string Identify = """
-        SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on',
-            extract(epoch FROM pg_postmaster_start_time())::text
+        SELECT pg_is_in_recovery(), extract(epoch FROM pg_postmaster_start_time())::text,
+            CASE WHEN current_setting('default_transaction_read_only') = 'on' THEN (
+                SELECT source IN ('configuration file', 'command line', 'database')
+                FROM pg_settings WHERE name = 'default_transaction_read_only') ELSE false END
         """;
 
     private readonly Lock _gate = new();
@@ -57,7 +60,7 @@ internal sealed class PrimaryLocator : IDisposable
         var delay = known is null ? LongestPatience : patience;
         var reached = await HostRace.RunAsync(
             [.. _hosts.OrderBy(host => host != known?.Host)],
-            (host, abandoned) => ConnectToAsync(host, configure, abandoned),
+            (host, abandoned) => ConnectToAsync(host, known, configure, abandoned),
             delay,
             _clock,
             failures => HasSeveralHosts ? _errors.NoPrimary(failures) : failures.Values.Single(),
@@ -67,10 +70,10 @@ internal sealed class PrimaryLocator : IDisposable
             if (_current?.ServerStart != reached.ServerStart)
             {
                 _current?.MarkReplaced();
-                _current = new Primary(reached.ServerStart, this, _clock);
+                _current = new Primary(reached.ServerStart, this, _clock) { PredecessorStart = _current?.ServerStart };
             }
 
-            _current.Host = reached.Host;
+            (_current.Host, _current.IsUnreachable) = (reached.Host, false);
             return (reached.Connection, _current);
         }
     }
@@ -108,25 +111,32 @@ internal sealed class PrimaryLocator : IDisposable
     }
 
     private async Task<HostConnection> ConnectToAsync(
-        string host, Action<NpgsqlConnectionStringBuilder>? configure, CancellationToken cancellationToken)
+        string host, Primary? known, Action<NpgsqlConnectionStringBuilder>? configure, CancellationToken cancellationToken)
     {
         var settings = SettingsFor(host);
         settings.Pooling = false;
         configure?.Invoke(settings);
-        var connection = await _copies.OpenAsync(settings, cancellationToken);
+        NpgsqlConnection? connection = null;
         try
         {
-            var (isStandby, isReadOnly, start) = (await connection.QueryAsync(
-                [new(Identify)], row => (row.GetBoolean(0), row.GetBoolean(1), row.GetString(2)), cancellationToken))[0];
+            connection = await _copies.OpenAsync(settings, cancellationToken);
+            var (isStandby, start, isReadOnly) = (await connection.QueryAsync(
+                [new(Identify)], row => (row.GetBoolean(0), row.GetString(1), row.GetBoolean(2)), cancellationToken))[0];
             if (isStandby)
                 throw new UnsuitableServerException("it is a standby, whose locks the primary does not see; connect to the primary");
-            if (isReadOnly && HasSeveralHosts && _copies.TargetSession == "read-write")
-                throw new UnsuitableServerException("it is read-only, and the target session is read-write");
+            if (isReadOnly && HasSeveralHosts)
+                throw new UnsuitableServerException("it is read-only (default_transaction_read_only)");
+            // An old primary that resumes must not win merely because its successor is slow for a moment.
+            if (known is { IsUnreachable: false } && host != known.Host && start == known.PredecessorStart)
+                throw new UnsuitableServerException($"it was replaced as the primary by {known.Host}");
             return new HostConnection(host, connection, start);
         }
-        catch
+        catch (Exception exception)
         {
-            await connection.DisposeAsync();
+            if (host == known?.Host && exception is not (OperationCanceledException or PostgresException))
+                known.IsUnreachable = true;
+            if (connection is not null)
+                await connection.DisposeAsync();
             throw;
         }
     }

@@ -12,8 +12,6 @@ internal static class Sql
     /// </summary>
     public const string AsynchronousCommit = "set_config('synchronous_commit', 'off', true)";
 
-    public static NpgsqlBatchCommand CommitAsynchronously() => new($"SELECT {AsynchronousCommit}");
-
     public static NpgsqlBatchCommand Of(string text, params ReadOnlySpan<object> values) => new NpgsqlBatchCommand(text).With(values);
 
     /// <summary>The first four values say who writes: election, token, node, incarnation.</summary>

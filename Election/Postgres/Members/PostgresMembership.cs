@@ -89,7 +89,7 @@ internal sealed class PostgresMembership(PooledStatements pool, StandingMembers 
         Member[] said = [.. all.Reverse().DistinctBy(m => (m.Election, m.Id))];
         NpgsqlBatchCommand[] succeed = said.Any(m => m.Role == Role.Leader) ? [Saying(Succeed, said)] : [];
         // Heartbeats are rewritten constantly, and must not make a new leader's commit wait for the disk twice.
-        return [Saying(Beat, said), .. succeed, AllOf(said.Select(m => m.Election)), Sql.CommitAsynchronously()];
+        return [Saying(Beat, said), .. succeed, AllOf(said.Select(m => m.Election)), new($"SELECT {Sql.AsynchronousCommit}")];
     }
 
     private static NpgsqlBatchCommand Saying(string text, Member[] all) => Sql.Of(

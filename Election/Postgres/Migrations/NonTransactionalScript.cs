@@ -26,28 +26,28 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
         WHERE NOT indisvalid AND c.relname = (parse_ident($1))[1]::name AND indrelid = to_regclass($2)
         """;
 
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(30);
+
     private string File => script.Migration.File;
 
     private string StepPrefix => $"{File} (step ";
 
     public async Task ApplyAsync(CancellationToken cancellationToken)
     {
-        await using var connection = await database.OpenConnectionAsync(cancellationToken);
-        try
-        {
-            await LimitSilenceAsync(connection, cancellationToken);
-            await MigrationSessions.LabelAsync(connection, term, isLocal: false, cancellationToken);
-            if (await connection.RunAsync([Sql.Of(Lock, File)], cancellationToken) is not true)
-                throw new InvalidOperationException($"{File}: an earlier attempt is still running in the database. The file is retried when that has ended; no action is needed.");
-            var applied = await AppliedMigrations.ReadAsync(database, cancellationToken);
-            if (!applied.ContainsKey(File))
-                await RunStepsAsync(connection, applied, cancellationToken);
-        }
-        finally
-        {
-            // The connection is then closed when it returns to the pool, which discards its lock and its settings.
-            database.Clear();
-        }
+        // The file's lock and settings last as long as the session, so no other client may get that session.
+        var errors = new PostgresErrors(database.ConnectionString);
+        using var connections = new StoreConnections(database, errors, BootClock.Instance) { BehindSessionPooler = true };
+        await using var session = await connections.OpenSessionAsync(lease, CommandTimeout, cancellationToken);
+        var connection = session.Connection;
+        if (await new PoolerCheck(connections, errors).FindExclusiveBackendAsync(connection, cancellationToken) is null)
+            throw new InvalidOperationException($"{File} runs outside a transaction and needs one server session, but the pooler shares sessions between clients. Connect to the server directly, or through a pool in session mode.");
+        await LimitSilenceAsync(connection, cancellationToken);
+        await MigrationSessions.LabelAsync(connection, term, isLocal: false, cancellationToken);
+        if (await connection.RunAsync([Sql.Of(Lock, File)], cancellationToken) is not true)
+            throw new InvalidOperationException($"{File}: an earlier attempt is still running in the database. The file is retried when that has ended; no action is needed.");
+        var applied = await AppliedMigrations.ReadAsync(database, cancellationToken);
+        if (!applied.ContainsKey(File))
+            await RunStepsAsync(connection, applied, cancellationToken);
     }
 
     private async Task RunStepsAsync(NpgsqlConnection connection, Dictionary<string, string> applied, CancellationToken cancellationToken)

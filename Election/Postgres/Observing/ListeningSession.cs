@@ -15,7 +15,7 @@ internal interface IListeningSession : IAsyncDisposable
     Task<Exception?> IdleAsync(Wake wake, long until);
 }
 
-internal sealed class ListeningSession(StoreConnections connections, PostgresSchema schema, PostgresErrors errors, TimeProvider clock)
+internal sealed class ListeningSession(StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, TimeProvider clock)
     : IListeningSession
 {
     /// <summary>Tells all observers to look at the seats of these elections.</summary>
@@ -34,7 +34,7 @@ internal sealed class ListeningSession(StoreConnections connections, PostgresSch
     {
         try
         {
-            await connection.RunAsync([Sql.Of(how, elections.Column(e => e)), Sql.CommitAsynchronously()], cancellationToken);
+            await connection.RunAsync([Sql.Of(how, elections.Column(e => e))], cancellationToken);
         }
         catch (PostgresException) when (connection.State == ConnectionState.Open)
         {
@@ -59,7 +59,7 @@ internal sealed class ListeningSession(StoreConnections connections, PostgresSch
     private async Task ListenAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         // A backend that other clients share must not be changed, so its observers only poll.
-        if (await new PoolerCheck(connections, errors).FindExclusiveBackendAsync(connection, cancellationToken) is not null)
+        if (await pooler.FindExclusiveBackendAsync(connection, cancellationToken) is not null)
         {
             await TableLocation.ApplyAsync(connection, connections, cancellationToken);
             await connection.RunAsync(

@@ -5,11 +5,14 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>Finds out whether a connection keeps one backend to itself. Changes nothing on the server.</summary>
 internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors errors)
 {
-    /// <summary>Several, because a load balancer may send each to another instance of the pooler.</summary>
-    private const int OtherConnections = 4;
-    private const int RoundsPerConnection = 5;
+    /// <summary>Many, because a load balancer may send most of them to other instances of the pooler.</summary>
+    private const int ConnectionsAtFirst = 24;
+    private const int ConnectionsLater = 1;
+    private const int Rounds = 24;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    private volatile bool _hasPassed;
 
     /// <summary>The process ID of the connection's backend, or null if other clients may share that backend.</summary>
     public async Task<int?> FindExclusiveBackendAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
@@ -38,20 +41,21 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
     /// </summary>
     private async Task<bool> KeepsBackendAsync(NpgsqlConnection connection, int backend, CancellationToken cancellationToken)
     {
-        for (var opened = 0; opened < OtherConnections; opened++)
+        var count = _hasPassed ? ConnectionsLater : ConnectionsAtFirst;
+        for (var opened = 0; opened < count; opened++)
         {
             await using var other = await connections.OpenSessionAsync(Timeout, Timeout, cancellationToken);
-            for (var round = 0; round < RoundsPerConnection; round++)
+            for (var round = 0; round < Rounds / count; round++)
             {
                 if (await BackendOfAsync(connection, cancellationToken) != backend ||
                     await BackendOfAsync(connection, cancellationToken) != backend ||
                     await other.QueryAsync(() => BackendOfAsync(other.Connection, cancellationToken)) == backend)
                 {
-                    return false;
+                    return _hasPassed = false;
                 }
             }
         }
 
-        return true;
+        return _hasPassed = true;
     }
 }

@@ -2,8 +2,8 @@ namespace AspireElection.Stores.Postgres;
 
 /// <summary>A PostgreSQL server, as seats need it.</summary>
 internal sealed class SeatServer(
-    StoreConnections connections, PostgresSchema schema, PooledStatements pool, PostgresObservation observation, StandingMembers members,
-    PostgresErrors errors, TimeProvider clock) : ISeatServer
+    StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, PooledStatements pool, PostgresObservation observation,
+    StandingMembers members, PostgresErrors errors, TimeProvider clock) : ISeatServer
 {
     // Other nodes see by these locks that the session is alive. The keys are new each time, because an old key would
     // revive an old row. A pooled backend that already has a presence lock belongs to another node.
@@ -45,7 +45,7 @@ internal sealed class SeatServer(
 
     private async Task<SeatSession> PrepareAsync(DedicatedSession dedicated, Candidacy first, CancellationToken cancellationToken)
     {
-        var (connection, lease, pooler) = (dedicated.Connection, first.LeaseDuration, new PoolerCheck(connections, errors));
+        var (connection, lease) = (dedicated.Connection, first.LeaseDuration);
         ServerCheck.ThrowIfTooOld(connection);
         var backend = await pooler.FindExclusiveBackendAsync(connection, cancellationToken) ?? throw pooler.Refusal();
         var claim = Sql.Of(Claim, WaiterRegister.Class, backend, backend != connection.ProcessID);
@@ -56,8 +56,8 @@ internal sealed class SeatServer(
         await connection.RunAsync([SessionSettings.Of(first), SessionSettings.BearingSilence(lease)], cancellationToken);
         // Without a shared register there is no queue, but a leader still hands over to a higher priority.
         if (!tables.HasRegister)
-            await connection.RunAsync([new($"CREATE TEMPORARY TABLE {PostgresSchema.Register}"), Sql.CommitAsynchronously()], cancellationToken);
-        await connection.RunAsync([WaiterRegister.Sweep(), new(LeaveMark), Sql.CommitAsynchronously()], cancellationToken);
+            await connection.RunAsync([new($"CREATE TEMPORARY TABLE {PostgresSchema.Register}")], cancellationToken);
+        await connection.RunAsync([WaiterRegister.Sweep(), new(LeaveMark)], cancellationToken);
         var keys = new SeatKey(tables.Schema ?? throw errors.Unfit("the table election_terms was dropped; it is re-created on the next attempt"));
         // A follower notices an unresponsive primary only when its wait is overdue.
         var longestWait = connections.HasSeveralHosts && lease / 2 < WaitStatement.Longest ? lease / 2 : WaitStatement.Longest;

@@ -57,7 +57,7 @@ internal sealed class SeatSession(
         if (elections.Count > 0)
             await ListeningSession.TellAsync(_connection, ListeningSession.Tell, elections, _abort.Token);
         if (waiters.Count > 0)
-            await _connection.RunAsync([WaiterRegister.Change(waiters, presence), Sql.CommitAsynchronously()], _abort.Token);
+            await _connection.RunAsync([WaiterRegister.Change(waiters, presence)], _abort.Token);
     });
 
     public Task<bool> BeatAsync(TimeSpan lease) => session.QueryAsync(async () =>

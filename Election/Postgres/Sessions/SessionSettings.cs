@@ -32,7 +32,10 @@ internal static class SessionSettings
         ("enable_memoize", "off"),
         ("enable_material", "off"),
         ("jit", "off"),
-        ("default_transaction_isolation", "read committed"));
+        ("default_transaction_isolation", "read committed"),
+        // No commit of this session may wait for a standby, not even the one with which the backend drops its temporary
+        // tables before it releases its locks.
+        ("synchronous_commit", "local"));
 
     /// <summary>The system must not end the session sooner than the lease does: its leaders still trust in it.</summary>
     public static NpgsqlBatchCommand BearingSilence(TimeSpan lease) => Set(

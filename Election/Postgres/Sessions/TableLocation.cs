@@ -7,24 +7,32 @@ internal static class TableLocation
 {
     // The warm-up of every lease session writes to the table, so an empty file means that no node has used it.
     private const string InUse = """
-        SELECT (has_table_privilege(terms, 'UPDATE') AND pg_relation_size(terms) > 0) IS TRUE
-        FROM to_regclass('election_terms') AS terms
+        SELECT terms::oid::bigint FROM to_regclass('election_terms') AS terms
+        WHERE has_table_privilege(terms, 'UPDATE') AND pg_relation_size(terms) > 0
         """;
 
     /// <summary>
     /// A connection initializer may change the role or the search path. Nodes of releases that did not run it elect in
     /// the tables of the login role, and electing elsewhere beside them would give two leaders. Those tables therefore
-    /// win if they are in use and the initializer's are not.
+    /// win if they are in use.
     /// </summary>
     public static async Task ApplyAsync(NpgsqlConnection connection, StoreConnections connections, CancellationToken cancellationToken)
     {
         if (connections.Schema is { } schema)
             await connection.RunAsync([PostgresSchema.SearchPath(schema, isLocal: false)], cancellationToken);
-        if (!connections.HasInitializer || await connection.RunAsync([new(InUse)], cancellationToken) is true)
+        if (!connections.HasInitializer)
             return;
+        var ofInitializer = await connection.RunAsync([new(InUse)], cancellationToken) as long?;
         NpgsqlBatchCommand[] reset = connections.Schema is null ? [new("RESET ROLE"), new("RESET search_path")] : [new("RESET ROLE")];
+        var ofLogin = await connection.RunAsync([new("BEGIN"), .. reset, new(InUse)], cancellationToken) as long?;
+        if (ofLogin is not null && ofInitializer is not null && ofLogin != ofInitializer)
+        {
+            throw new UnsuitableServerException(
+                "both the login's search path and the connection initializer's have election tables in use; " +
+                "set the store's Schema option to the one in which this election's other nodes run");
+        }
+
         // Rolling back restores what the initializer set.
-        var isInUse = await connection.RunAsync([new("BEGIN"), .. reset, new(InUse)], cancellationToken) is true;
-        await connection.RunAsync([new(isInUse ? "COMMIT" : "ROLLBACK")], cancellationToken);
+        await connection.RunAsync([new(ofLogin is not null && ofInitializer is null ? "COMMIT" : "ROLLBACK")], cancellationToken);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class WaitStatement(
         _alongFailed = false;
         // Apart, so that no row is locked during the wait.
         await using var batch = connection.Batch(self is null ? [wait] : [.. PostgresMembership.BeforeWait(self), SeatQuery.Of([self.Election]), wait], apart: true);
-        batch.Timeout = Sql.Seconds(Longest * 1.5);
+        batch.Timeout = Sql.Seconds(limit + Longest / 2);
         try
         {
             await using var reader = await batch.ExecuteReaderAsync(cancellationToken);

@@ -50,6 +50,15 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
         Assert.True((await next).GivenBack);
     }
 
+    [Fact]
+    public async Task Tables_in_use_on_both_search_paths_are_refused_until_a_schema_is_chosen()
+    {
+        await Acquire(NewStore(), Stand("node-1"));
+        await Acquire(Keep(new PostgresStore(Source, Clock) { Schema = _name }), Stand("other", election: "other"));
+        var refused = await Refused(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"));
+        Assert.Contains("set the store's Schema option", refused, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("provider")]
     [InlineData("periodic provider")]

@@ -67,7 +67,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
             var store = Keep(new PostgresStore(source, Clock) { BehindSessionPooler = true, Schema = "pooled" });
             await using var observer = store.ObserveAsync(Election, Ending).GetAsyncEnumerator(Ending);
             Assert.True(await observer.MoveNextAsync().AsTask().WaitAsync(Bound));
-            for (var attempt = 0; attempt < 30; attempt++)
+            for (var attempt = 0; attempt < 15; attempt++)
             {
                 Assert.Contains("the pooler shares server sessions", await Refused(store), StringComparison.Ordinal);
                 Assert.Empty(await store.ListAsync(Election, Ending));

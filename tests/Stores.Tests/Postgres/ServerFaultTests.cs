@@ -68,5 +68,31 @@ public sealed class ServerFaultTests : HarmedServerFacts
         await Server.QueryAsync("SELECT pg_reload_conf()");
     }
 
+    [Fact]
+    public async Task A_closed_session_with_a_temporary_table_releases_its_lock_without_the_synchronous_standby()
+    {
+        // A user who may not create the missing register of waiters gets a temporary one.
+        await AcquireOnceBack(NewStore(), () => Stand("owner", election: "another"));
+        await Server.QueryAsync("""
+            DROP TABLE election_waiters; CREATE ROLE limited LOGIN PASSWORD 'secret';
+            GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO limited
+            """);
+        var limited = $"{Server.ConnectionString};Username=limited;Password=secret";
+        await Server.QueryAsync("ALTER SYSTEM SET synchronous_standby_names = 'absent'");
+        await Server.QueryAsync("SELECT pg_reload_conf()");
+        try
+        {
+            var first = NewStore(limited);
+            await Acquire(first, Stand("node-1"));
+            await first.DisposeAsync();
+            await Acquire(NewStore(limited), Stand("node-2"));
+        }
+        finally
+        {
+            await Server.QueryAsync("ALTER SYSTEM RESET synchronous_standby_names");
+            await Server.QueryAsync("SELECT pg_reload_conf()");
+        }
+    }
+
     private Task<Grant> AcquireAsync(PostgresStore store, TimeSpan lease) => AcquireOnceBack(store, () => Stand("node-1", lease), "broke");
 }

@@ -46,6 +46,17 @@ public sealed class SeveralHostsTests : HarmedServerFacts
         Server.Continue();
     }
 
+    [Fact, FullTier]
+    public async Task A_primary_that_was_made_read_only_is_skipped()
+    {
+        var standby = Keep(await PostgresServer.StandbyOfAsync(Server));
+        await standby.QueryAsync("SELECT pg_promote()");
+        await Server.QueryAsync("ALTER SYSTEM SET default_transaction_read_only = on");
+        await Server.RestartAsync(keepData: true);
+        await Acquire(NewStore($"{Server.ConnectionString};Host=127.0.0.1:{Server.Port},127.0.0.1:{standby.Port}"), Stand("node-1"));
+        Assert.Equal("node-1", await standby.QueryAsync("SELECT node_id FROM election_terms"));
+    }
+
     [Fact]
     public async Task The_error_names_each_host_and_its_failure()
     {

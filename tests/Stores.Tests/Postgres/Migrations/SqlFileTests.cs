@@ -15,6 +15,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     private const string Prices = "CREATE TABLE prices (cents int); INSERT INTO prices VALUES (100)";
 
     private readonly InProcessStore _store = new();
+    private string? _throughPooler;
     private readonly string _database = $"shop_{Guid.NewGuid():n}";
 
     private string ConnectionString => $"{postgres.ConnectionString};Database={_database}";
@@ -103,7 +104,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await postgres.QueryAsync($"CREATE DATABASE {_database}");
         await using var replica = new Replica("node", _store, election =>
         {
-            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString));
+            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(_throughPooler ?? ConnectionString));
             election.AddSqlMigrations(_ => [new("1.sql", Prices)]).AddSqlMigrations(_ => [new(name, "ROLLBACK")]);
         });
 
@@ -180,6 +181,16 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         Assert.Equal(PostgresErrorCodes.AdminShutdown, (await Assert.ThrowsAsync<PostgresException>(() => statement)).SqlState);
     }
 
+    [Fact]
+    public async Task A_file_outside_a_transaction_is_refused_behind_a_transaction_pooler()
+    {
+        await MigrateAsync(Prices);
+        await using var pooler = await PgBouncer.StartAsync(postgres, "transaction");
+        _throughPooler = $"{pooler.ConnectionString};Database={_database}";
+        var error = await FailAsync(Prices, "-- aspire-election:no-transaction\nVACUUM prices");
+        Assert.StartsWith("2.sql runs outside a transaction and needs one server session", error, StringComparison.Ordinal);
+    }
+
     private async Task MigrateAsync(params string[] files)
     {
         await using var replica = New(_store, files);
@@ -199,7 +210,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
 
     private Replica New(IElectionStore store, params string[] files) => new("node", store, election =>
     {
-        election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString));
+        election.Services.AddSingleton(_ => NpgsqlDataSource.Create(_throughPooler ?? ConnectionString));
         election.AddSqlMigrations(_ => [.. files.Select((sql, index) => new SqlMigration($"{index + 1}.sql", sql))]);
     });
 
