@@ -10,19 +10,28 @@ public sealed class EtcdOptions
     /// <summary>Addresses of its members (<c>http</c> or <c>https</c>), at least one; the next is asked when one fails.</summary>
     public required IReadOnlyList<Uri> Endpoints { get; init; }
 
-    /// <summary>The user, where etcd wants one; else null.</summary>
+    /// <summary>
+    /// The user name, or null (the default) for no authentication. It can be set while authentication is disabled:
+    /// the store logs in as soon as the server requires it.
+    /// </summary>
     public string? Username { get; init; }
 
-    /// <summary>Its password; never shown.</summary>
+    /// <summary>The password of <see cref="Username"/>. It never appears in errors or logs.</summary>
     public string? Password { get; init; }
 
-    /// <summary>A PEM file of the certificates that signed the server's; default: those that the system trusts.</summary>
+    /// <summary>
+    /// A PEM file with the root certificates to trust, which is read for every new connection. Default: the system's
+    /// trust store.
+    /// </summary>
     public string? CaFile { get; init; }
 
-    /// <summary>A PEM file of the client's own certificate, where the server wants one.</summary>
+    /// <summary>
+    /// A PEM file with the client certificate followed by its intermediates, which is read for every new connection.
+    /// Default: no client certificate.
+    /// </summary>
     public string? CertificateFile { get; init; }
 
-    /// <summary>A PEM file of its key; default: in <see cref="CertificateFile"/>.</summary>
+    /// <summary>A PEM file with the client certificate's key. Default: <see cref="CertificateFile"/>.</summary>
     public string? KeyFile { get; init; }
 
     /// <summary>

@@ -19,6 +19,7 @@ internal sealed class EtcdCalls : IDisposable
     private readonly EtcdOptions _options;
     private readonly TimeProvider _clock;
     private readonly EtcdSession _session;
+    private readonly EtcdErrors _errors;
     private readonly KeyPrefix _prefix;
     private readonly Func<int, EtcdConnection> _connect;
     private readonly Outage _outage;
@@ -34,8 +35,9 @@ internal sealed class EtcdCalls : IDisposable
         _clock = clock;
         _session = new EtcdSession(options);
         _prefix = new KeyPrefix(options.KeyPrefix);
-        var tls = EtcdTls.Of(options);
-        _connect = connect ?? (member => new EtcdChannel(options, member, tls));
+        var certificates = new EtcdCertificates(options);
+        _errors = new EtcdErrors(options, certificates);
+        _connect = connect ?? (member => new EtcdChannel(options, member, certificates));
         _connection = _connect(0);
         Time = new ServerTime(clock);
         _outage = new Outage(clock, AnswersAsync);
@@ -68,6 +70,7 @@ internal sealed class EtcdCalls : IDisposable
         var end = _clock.After(bound);
         // Of several members one may hang: it must leave time for the next.
         var share = _options.Endpoints.Count > 1 && only is null ? bound / 2 : bound;
+        Exception?[]? failures = null;
         for (var attempt = 1; ; attempt++)
         {
             var connection = only ?? Volatile.Read(ref _connection);
@@ -75,7 +78,7 @@ internal sealed class EtcdCalls : IDisposable
             var left = _clock.Until(end);
             using var limit = new CancellationTokenSource(left < Pause ? Pause : left < share ? left : share, _clock);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
-            Exception trouble;
+            Exception failure;
             bool wasLeft;
             try
             {
@@ -85,23 +88,30 @@ internal sealed class EtcdCalls : IDisposable
                     Time.Hear(await timing);
                 return answer;
             }
-            catch (Exception exception) when (EtcdTrouble.Explains(exception))
+            catch (Exception exception) when (EtcdFailure.IsExpected(exception))
             {
                 // By somebody else's request, which found it broken: this one may go on over the next.
                 wasLeft = connection != Volatile.Read(ref _connection);
                 // A caller that gives up says nothing of a member, unless it had waited long: its patience may end before the limit.
                 var gaveUp = cancellationToken.IsCancellationRequested;
                 var hung = limit.IsCancellationRequested || (gaveUp && _clock.GetElapsedTime(begun) >= share / 2);
-                if (hung || (!gaveUp && EtcdTrouble.IsOfMember(exception)))
-                    Leave(connection, EtcdTrouble.IsRefusal(exception));
+                if (hung || (!gaveUp && EtcdFailure.IsOfMember(exception)))
+                    Leave(connection, EtcdFailure.IsRefusal(exception));
                 cancellationToken.ThrowIfCancellationRequested();
-                trouble = limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception;
+                failure = limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception;
             }
 
+            failures ??= new Exception?[_options.Endpoints.Count];
+            // The last attempt often has too little time left, and its timeout must not hide the server's message.
+            if (failure is not TimeoutException || failures[connection.Member] is not { } earlier ||
+                !EtcdFailure.IsRefusal(earlier))
+                failures[connection.Member] = failure;
+
             var everyone = attempt >= _options.Endpoints.Count;
-            var mayRepeat = repeatable && only is null && EtcdTrouble.IsOfMember(trouble) && (!everyone || wasLeft || EtcdTrouble.MayPass(trouble));
+            var mayRepeat = repeatable && only is null && EtcdFailure.IsOfMember(failure) &&
+                (!everyone || wasLeft || EtcdFailure.IsTransient(failure));
             if (!mayRepeat || _isDisposed || _clock.Until(end) <= Pause)
-                throw EtcdTrouble.Of(_options, trouble, bound);
+                throw _errors.Create(failures, failure, bound);
             if (everyone)
                 await PauseAsync(Pause);
         }
@@ -123,12 +133,15 @@ internal sealed class EtcdCalls : IDisposable
         {
             await _session.AskAsync(connection, WatchAsync, either.Token);
         }
-        catch (Exception exception) when (EtcdTrouble.Explains(exception))
+        catch (Exception exception) when (EtcdFailure.IsExpected(exception))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (EtcdTrouble.IsOfMember(exception))
-                Leave(connection, EtcdTrouble.IsRefusal(exception));
-            throw EtcdTrouble.Of(_options, limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception, RequestBound.Longest);
+            if (EtcdFailure.IsOfMember(exception))
+                Leave(connection, EtcdFailure.IsRefusal(exception));
+            var failure = limit.IsCancellationRequested ? new TimeoutException(null, exception) : exception;
+            var failures = new Exception?[_options.Endpoints.Count];
+            failures[connection.Member] = failure;
+            throw _errors.Create(failures, failure, RequestBound.Longest);
         }
 
         async Task<bool> WatchAsync(EtcdConnection over, CallOptions head)
@@ -137,12 +150,11 @@ internal sealed class EtcdCalls : IDisposable
             await watch.RequestStream.WriteAsync(new WatchRequest { CreateRequest = _prefix.Before(what) }, either.Token);
             while (await watch.ResponseStream.MoveNext(either.Token))
             {
+                var response = watch.ResponseStream.Current;
+                WatchRefusedException.ThrowIfRefused(response);
                 limit.CancelAfter(Timeout.InfiniteTimeSpan);
-                var told = watch.ResponseStream.Current;
-                if (told is { Canceled: true, CompactRevision: 0 })
-                    _session.Forget();
-                _prefix.Cut(told);
-                heard(told);
+                _prefix.Cut(response);
+                heard(response);
             }
 
             return true;
@@ -150,7 +162,7 @@ internal sealed class EtcdCalls : IDisposable
     }
 
     /// <summary>What was found, and what to do about it.</summary>
-    public StoreUnavailableException Trouble(string found) => new($"etcd {_options} {found}");
+    public StoreUnavailableException Error(string found) => new($"etcd {_options} {found}");
 
     public StoreUnavailableException LeaseTooShort(long granted, TimeSpan wanted) => new(string.Create(
         CultureInfo.InvariantCulture,
@@ -175,9 +187,9 @@ internal sealed class EtcdCalls : IDisposable
             await DoAsync(Txn.Of(Txn.Get(EtcdKeys.Terms)), CancellationToken.None, repeatable: false);
             return true;
         }
-        catch (StoreUnavailableException trouble)
+        catch (StoreUnavailableException failure)
         {
-            return _isDisposed || !EtcdTrouble.IsOfMember(trouble.InnerException!);
+            return _isDisposed || !EtcdFailure.IsOfMember(failure.InnerException!);
         }
     }
 

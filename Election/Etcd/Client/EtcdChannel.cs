@@ -1,4 +1,3 @@
-using System.Net.Security;
 using Grpc.Net.Client;
 
 namespace AspireElection.Stores.Etcd;
@@ -9,8 +8,8 @@ internal sealed class EtcdChannel : EtcdConnection
     private readonly HttpClient _http;
     private readonly GrpcChannel _channel;
 
-    public EtcdChannel(EtcdOptions options, int member, SslClientAuthenticationOptions tls)
-        : this(member, Client(options.Endpoints[member], tls))
+    public EtcdChannel(EtcdOptions options, int member, EtcdCertificates certificates)
+        : this(member, Client(options.Endpoints[member], certificates))
     {
     }
 
@@ -45,7 +44,7 @@ internal sealed class EtcdChannel : EtcdConnection
         _http.Dispose();
     }
 
-    private static HttpClient Client(Uri member, SslClientAuthenticationOptions tls)
+    private static HttpClient Client(Uri member, EtcdCertificates certificates)
     {
         var handler = new SocketsHttpHandler
         {
@@ -56,8 +55,9 @@ internal sealed class EtcdChannel : EtcdConnection
             // The election has spans of its own; each keep-alive of a waiter would be a trace.
             ActivityHeadersPropagator = null,
             ConnectTimeout = RequestBound.Longest,
-            SslOptions = tls,
         };
+        if (member.Scheme == Uri.UriSchemeHttps)
+            handler.ConnectCallback = (context, token) => EtcdTls.ConnectAsync(context, certificates, token);
         return new HttpClient(handler) { BaseAddress = member, Timeout = Timeout.InfiniteTimeSpan };
     }
 }

@@ -97,13 +97,26 @@ internal static class EtcdLease
         }
     }
 
-    /// <summary>A stream of answers, of which one is asked for. For a lease that is gone it has no TTL.</summary>
+    /// <summary>Sends one keep-alive on a new stream. The response has no TTL if the lease no longer exists.</summary>
     private static Func<EtcdConnection, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(long lease) => async (connection, head) =>
     {
         using var stream = connection.Leases.LeaseKeepAlive(head);
         await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, head.CancellationToken);
-        return await stream.ResponseStream.MoveNext(head.CancellationToken)
-            ? stream.ResponseStream.Current
-            : throw new RpcException(new Status(StatusCode.Unavailable, "a keep-alive without an answer"));
+        // etcd counts a cancelled stream as a failed request. After a half-close it ends the stream with OK.
+        await stream.RequestStream.CompleteAsync();
+        if (!await stream.ResponseStream.MoveNext(head.CancellationToken))
+            throw new RpcException(new Status(StatusCode.Unavailable, "the keep-alive ended without a response"));
+        var response = stream.ResponseStream.Current;
+        try
+        {
+            // The status follows the response without another round trip. Disposing before it would cancel the stream.
+            await stream.ResponseStream.MoveNext(head.CancellationToken);
+        }
+        catch (Exception exception) when (EtcdFailure.IsExpected(exception))
+        {
+            // The response is valid however the stream ends.
+        }
+
+        return response;
     };
 }

@@ -3,72 +3,100 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>The server refused the user, not a request.</summary>
+/// <summary>The server rejected the user name or the password.</summary>
 internal sealed class LoginRefusedException(RpcException refusal) : RpcException(refusal.Status);
 
-/// <summary>The token that stands for user and password; renewed when the server does not know it any more.</summary>
+/// <summary>
+/// Authenticates requests. It logs in again when the server rejects a request's token or the lack of one, so a node
+/// keeps working when its token expires and when authentication is enabled or disabled.
+/// </summary>
 internal sealed class EtcdSession(EtcdOptions options) : IDisposable
 {
-    private readonly SemaphoreSlim _one = new(1);
-    private string? _token;
+    /// <summary>Authentication can be switched once more between a login and the request that follows it.</summary>
+    private const int MaxAttempts = 3;
 
-    /// <summary>Sends a request with the token, and once more with a new one where the token may be why it was refused.</summary>
-    public async Task<T> AskAsync<T>(EtcdConnection connection, Func<EtcdConnection, CallOptions, Task<T>> request, CancellationToken cancellationToken)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            var token = await TokenAsync(connection, cancellationToken);
-            try
-            {
-                return await request(connection, Head(token, cancellationToken));
-            }
-            // A token from before a change of users is an invalid argument.
-            catch (RpcException refused) when (attempt == 1 && token is not null && refused.StatusCode is StatusCode.Unauthenticated or StatusCode.InvalidArgument)
-            {
-                Interlocked.CompareExchange(ref _token, null, token);
-            }
-        }
-    }
+    private readonly SemaphoreSlim _loggingIn = new(1);
+    private Login? _login;
 
-    /// <summary>A watch is refused for an old token with an answer that is no refusal.</summary>
-    public void Forget() => Volatile.Write(ref _token, null);
-
-    public void Dispose() => _one.Dispose();
-
-    private static CallOptions Head(string? token, CancellationToken cancellationToken)
-    {
-        // Refused at once by a member that is cut off from the others, instead of hanging there.
-        var head = new Metadata { { "hasleader", "true" } };
-        if (token is not null)
-            head.Add("token", token);
-        return new CallOptions(head, cancellationToken: cancellationToken);
-    }
-
-    /// <summary>Null where there is no user.</summary>
-    private async ValueTask<string?> TokenAsync(EtcdConnection connection, CancellationToken cancellationToken)
+    /// <summary>Sends a request, and repeats it after a new login if its credentials may be outdated.</summary>
+    public async Task<T> AskAsync<T>(
+        EtcdConnection connection,
+        Func<EtcdConnection, CallOptions, Task<T>> request,
+        CancellationToken cancellationToken)
     {
         if (options.Username is null)
-            return null;
-        if (Volatile.Read(ref _token) is { } known)
-            return known;
-        // One for all: each costs the server a slow hash, and after its restart every request wants one.
-        await _one.WaitAsync(cancellationToken);
+            return await request(connection, Headers(null, cancellationToken));
+        for (var attempt = 1; ; attempt++)
+        {
+            var login = Volatile.Read(ref _login) ?? await LogInAsync(connection, cancellationToken);
+            try
+            {
+                return await request(connection, Headers(login.Token, cancellationToken));
+            }
+            catch (RpcException refusal) when (attempt < MaxAttempts && MayBeOutdated(login, refusal))
+            {
+                Interlocked.CompareExchange(ref _login, null, login);
+            }
+        }
+    }
+
+    public void Dispose() => _loggingIn.Dispose();
+
+    private static bool MayBeOutdated(Login login, RpcException refusal) => refusal.StatusCode switch
+    {
+        StatusCode.Unauthenticated => true,
+        // A missing token, or one that predates a change of users or roles.
+        StatusCode.InvalidArgument => EtcdMessages.IsAboutCredentials(refusal.Status.Detail),
+        // Without a token etcd uses the name in the client certificate. Older versions give this reason for any watch.
+        StatusCode.PermissionDenied => login.Token is null || refusal is WatchRefusedException,
+        _ => false,
+    };
+
+    private static CallOptions Headers(string? token, CancellationToken cancellationToken)
+    {
+        // A member that is partitioned from the others then refuses the request immediately instead of blocking.
+        var headers = new Metadata { { "hasleader", "true" } };
+        if (token is not null)
+            headers.Add("token", token);
+        return new CallOptions(headers, cancellationToken: cancellationToken);
+    }
+
+    private async ValueTask<Login> LogInAsync(EtcdConnection connection, CancellationToken cancellationToken)
+    {
+        // Concurrent requests share one login, because each one costs the server a slow password hash.
+        await _loggingIn.WaitAsync(cancellationToken);
         try
         {
-            if (Volatile.Read(ref _token) is { } renewed)
-                return renewed;
-            var login = new AuthenticateRequest { Name = options.Username, Password = options.Password ?? string.Empty };
-            var token = (await connection.Users.AuthenticateAsync(login, Head(null, cancellationToken))).Token;
-            Volatile.Write(ref _token, token);
-            return token;
-        }
-        catch (RpcException refused) when (refused.StatusCode is StatusCode.InvalidArgument or StatusCode.FailedPrecondition)
-        {
-            throw new LoginRefusedException(refused);
+            var login = Volatile.Read(ref _login) ?? new Login(await AuthenticateAsync(connection, cancellationToken));
+            Volatile.Write(ref _login, login);
+            return login;
         }
         finally
         {
-            _one.Release();
+            _loggingIn.Release();
         }
+    }
+
+    private async Task<string?> AuthenticateAsync(EtcdConnection connection, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var request = new AuthenticateRequest { Name = options.Username, Password = options.Password ?? "" };
+            return (await connection.Users.AuthenticateAsync(request, Headers(null, cancellationToken))).Token;
+        }
+        catch (RpcException refusal) when (EtcdMessages.IsAuthenticationDisabled(refusal.Status.Detail))
+        {
+            return null;
+        }
+        catch (RpcException refusal) when (refusal.StatusCode is StatusCode.InvalidArgument)
+        {
+            throw new LoginRefusedException(refusal);
+        }
+    }
+
+    /// <summary>The result of a login. The token is null if authentication was disabled at that time.</summary>
+    private sealed class Login(string? token)
+    {
+        public string? Token => token;
     }
 }

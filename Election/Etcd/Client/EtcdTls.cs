@@ -1,47 +1,38 @@
+using System.Net;
 using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using System.Net.Sockets;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>The certificates of both sides.</summary>
+/// <summary>
+/// Opens TLS connections for an HTTP handler. The handler's built-in TLS is not used, because its certificates cannot
+/// be replaced after the first request.
+/// </summary>
 internal static class EtcdTls
 {
-    /// <exception cref="ArgumentException">A file cannot be read.</exception>
-    public static SslClientAuthenticationOptions Of(EtcdOptions options)
+    public static async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context, EtcdCertificates certificates, CancellationToken cancellationToken)
     {
+        var options = certificates.Load();
+        options.TargetHost = context.DnsEndPoint.Host;
+        // gRPC requires HTTP/2. The server's time is read over HTTP/1.1, on a separate connection.
+        if (context.InitialRequestMessage.Version == HttpVersion.Version20)
+            options.ApplicationProtocols = [SslApplicationProtocol.Http2];
+
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        SslStream? stream = null;
         try
         {
-            return Read(options);
+            await socket.ConnectAsync(context.DnsEndPoint, cancellationToken);
+            stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            await stream.AuthenticateAsClientAsync(options, cancellationToken);
+            return stream;
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException)
+        catch
         {
-            throw new ArgumentException(
-                $"etcd {options}: its certificates cannot be read ({exception.GetType().Name}); look at CaFile, CertificateFile and KeyFile", nameof(options), exception);
+            stream?.Dispose();
+            socket.Dispose();
+            throw;
         }
-    }
-
-    private static SslClientAuthenticationOptions Read(EtcdOptions options)
-    {
-        var tls = new SslClientAuthenticationOptions();
-        if (options.CaFile is { } authority)
-        {
-            tls.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-                VerificationTimeIgnored = true,
-            };
-            tls.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(authority);
-        }
-
-        if (options.CertificateFile is { } certificate)
-        {
-            using var own = X509Certificate2.CreateFromPemFile(certificate, options.KeyFile ?? certificate);
-            // A key that lives in memory only is refused by the TLS of some systems.
-            tls.ClientCertificates = [X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null)];
-        }
-
-        return tls;
     }
 }

@@ -4,7 +4,7 @@ using Google.Protobuf;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>One thing that a watch was told.</summary>
+/// <summary>One change that a watch reported.</summary>
 /// <param name="Key">The key; without value and creation where it was deleted.</param>
 /// <param name="IsDeleted">Whether it is gone.</param>
 internal readonly record struct WatchEvent(KeyValue Key, bool IsDeleted);
@@ -57,35 +57,42 @@ internal sealed class WatchStream : IDisposable
 
     private async Task RunAsync(WatchCreateRequest what)
     {
-        StoreUnavailableException trouble;
+        StoreUnavailableException failure;
         try
         {
             await _calls.WatchAsync(what, Hear, _ending.Token);
-            trouble = _calls.Trouble("ended a watch; it is asked again");
+            failure = _calls.Error("ended a watch; reconnecting");
         }
         catch (StoreUnavailableException exception)
         {
-            trouble = exception;
+            failure = exception;
         }
         catch (Exception exception)
         {
             // Whatever else it was: a watch that ends without saying so is waited for by its listeners for ever.
-            trouble = _calls.Trouble($"ended a watch ({exception.GetType().Name}); it is asked again");
+            failure = _calls.Error(
+                $"ended a watch ({exception.GetType().Name}: {ForeignText.Line(exception.Message)}); reconnecting");
         }
 
-        _trouble = trouble;
-        _begun.TrySetException(trouble);
+        _trouble = failure;
+        _begun.TrySetException(failure);
         _ = _begun.Task.Exception; // Nobody may be waiting for the begin.
         _changed();
     }
 
-    private void Hear(WatchResponse told)
+    private void Hear(WatchResponse response)
     {
-        if (told.Canceled)
-            throw _calls.Trouble($"ended a watch ({(told.CompactRevision > 0 ? "its history is compacted" : ForeignText.Line(told.CancelReason, 200))}); it is asked again");
-        if (told.Created && _begun.TrySetResult())
+        if (response.Canceled)
+        {
+            var reason = response.CompactRevision > 0
+                ? "its history was compacted"
+                : ForeignText.Line(response.CancelReason);
+            throw _calls.Error($"ended a watch ({reason}); reconnecting");
+        }
+
+        if (response.Created && _begun.TrySetResult())
             _changed();
-        foreach (var change in told.Events)
+        foreach (var change in response.Events)
             _heard(new WatchEvent(KeyValue.Of(change.Kv), change.Type == Mvccpb.Event.Types.EventType.Delete));
     }
 }

@@ -178,5 +178,5 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
     }
 
     private StoreUnavailableException LeaseLost() =>
-        calls.Trouble("ended the lease of a waiting candidate, which was silent for too long or was revoked; it stands again");
+        calls.Error("no longer has this candidate's lease, which expired or was revoked; campaigning again");
 }

@@ -6,8 +6,10 @@ namespace AspireElection.Stores.Tests.Etcd;
 /// <summary>When a keep-alive proves something that was sent beside a step, not after it.</summary>
 public sealed class KeptBesideTests
 {
-    private readonly EtcdChannel _connection = new(EtcdOptions.Parse("http://127.0.0.1:1"), 0, new());
-    private readonly EtcdChannel _other = new(EtcdOptions.Parse("http://127.0.0.1:1"), 0, new());
+    private static readonly EtcdOptions s_options = EtcdOptions.Parse("http://127.0.0.1:1");
+
+    private readonly EtcdChannel _connection = new(s_options, 0, new(s_options));
+    private readonly EtcdChannel _other = new(s_options, 0, new(s_options));
 
     [Theory]
     [InlineData(ulong.MaxValue, 5UL, 2L, false, true)]

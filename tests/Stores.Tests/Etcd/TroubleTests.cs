@@ -3,6 +3,7 @@ using AspireElection.Stores.Etcd;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using Etcdserverpb;
+using Grpc.Core;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
@@ -29,7 +30,9 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     public async Task A_server_that_is_away()
     {
         using var absent = new RefusingPort();
-        await IsToldAsync($"http://127.0.0.1:{absent.Port}", "is not reachable (ConnectionRefused); start it, or correct its address");
+        await AssertFailsAsync(
+            $"http://127.0.0.1:{absent.Port}",
+            "is not reachable (ConnectionRefused); start it, or correct its address");
     }
 
     [Fact]
@@ -44,7 +47,9 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     public async Task A_server_that_says_nothing()
     {
         await using var mute = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
-        await IsToldAsync($"http://127.0.0.1:{mute.Port}", "did not answer within 5000 ms; look whether it is overloaded, stopped or cut off");
+        await AssertFailsAsync(
+            $"http://127.0.0.1:{mute.Port}",
+            "did not answer within 5000 ms; check whether it is overloaded, stopped or unreachable");
     }
 
     [Fact]
@@ -52,17 +57,29 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     {
         await using var web = new LoopbackListener(async stream =>
             await stream.WriteAsync("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray()));
-        await IsToldAsync($"http://127.0.0.1:{web.Port}", "or is no etcd");
+        await AssertFailsAsync($"http://127.0.0.1:{web.Port}", "is not an etcd server");
     }
 
     [Fact]
     public async Task A_server_that_speaks_no_tls() =>
-        await IsToldAsync($"https://127.0.0.1:{Server.Port}", "broke off the TLS handshake; write http:// if it speaks no TLS, or look at its log");
+        await AssertFailsAsync($"https://127.0.0.1:{Server.Port}", "use http:// if it does not use TLS");
 
     [Fact]
-    public async Task A_user_where_there_are_none() => await IsToldAsync(
-        $"{Server.ConnectionString};Username=root;Password={Wrong}",
-        "knows no users; take user and password out of the connection string, or enable its authentication");
+    public async Task The_error_names_the_cause_of_each_endpoint()
+    {
+        using var absent = new RefusingPort();
+        var endpoints = $"https://127.0.0.1:{Server.Port},https://127.0.0.1:{absent.Port}";
+        await AssertFailsAsync(endpoints, "use http:// if it does not use TLS");
+        await AssertFailsAsync(endpoints, $"127.0.0.1:{absent.Port} is not reachable");
+    }
+
+    [Fact]
+    public async Task The_error_quotes_a_proxy_without_the_password_that_it_echoes()
+    {
+        await using var proxy = await GrpcProxy.StartAsync(
+            Server.ConnectionString, (_, _) => throw new RpcException(new(StatusCode.Internal, $"bad login {Secret}")));
+        await AssertFailsAsync($"{proxy.Address};Username=root;Password={Secret}", "(Internal: bad login ***)");
+    }
 
     [Fact]
     public async Task Users_and_passwords()
@@ -75,11 +92,14 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
         await EtcdFacts.AskAsync(admin, (connection, head) => connection.Users.UserAddAsync(new AuthUserAddRequest { Name = "limited", Password = Secret }, head));
         await EtcdFacts.AskAsync(admin, (connection, head) => connection.Users.AuthEnableAsync(new AuthEnableRequest(), head));
 
-        await IsToldAsync(own.ConnectionString, "set a user and a password if it wants them");
-        await IsToldAsync($"{own.ConnectionString};Username=root;Password={Wrong}", "refused the user or the password; correct them in the connection string");
-        await IsToldAsync(
+        await AssertFailsAsync(
+            own.ConnectionString, "user name is empty); authentication is enabled, so set Username");
+        await AssertFailsAsync(
+            $"{own.ConnectionString};Username=root;Password={Wrong}",
+            "invalid user ID or password); correct Username and Password");
+        await AssertFailsAsync(
             $"{own.ConnectionString};Username=limited;Password={Secret}",
-            "refused this user a key (permission denied); grant its role readwrite on the prefixes 'election:' and '<election name>/'");
+            "permission denied); grant the user's role readwrite on the prefixes 'election:' and '<election name>/'");
 
         var store = Store($"http://root:{Secret}@127.0.0.1:{own.Port}");
         var grant = await Acquire(store, Stand("node-1"));
@@ -91,30 +111,11 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Certificates_of_both_sides()
-    {
-        using var authority = new TestAuthority();
-        var flags = $"--cert-file {authority.Certificate("server")} --key-file {authority.Key("server")}";
-        await using (var server = EtcdServer.With(flags))
-        {
-            await server.StartAsync();
-            await IsToldAsync($"http://127.0.0.1:{server.Port}", "write https:// if it wants TLS");
-            await IsToldAsync($"https://127.0.0.1:{server.Port}", "shows a TLS certificate that is not trusted; correct its name, or name who signed it (CaFile)");
-            await LeadsAsync($"https://127.0.0.1:{server.Port};CaFile={authority.File}");
-        }
-
-        await using var strict = EtcdServer.With($"{flags} --client-cert-auth --trusted-ca-file {authority.File}");
-        await strict.StartAsync();
-        await IsToldAsync($"https://127.0.0.1:{strict.Port};CaFile={authority.File}", "client certificate");
-        await LeadsAsync(
-            $"https://127.0.0.1:{strict.Port};CaFile={authority.File};CertificateFile={authority.Certificate("client")};KeyFile={authority.Key("client")}");
-    }
-
-    [Fact]
     public void A_certificate_that_is_not_there_is_said_before_anything_is_asked()
     {
         var wrong = Assert.Throws<ArgumentException>(() => Store("https://127.0.0.1:1;CaFile=/nowhere/ca.pem"));
-        Assert.StartsWith("etcd 127.0.0.1:1: its certificates cannot be read (", wrong.Message, StringComparison.Ordinal);
+        Assert.StartsWith("etcd 127.0.0.1:1: CaFile cannot be loaded: ", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("/nowhere/ca.pem", wrong.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -147,7 +148,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
         await store.ReleaseAsync((await Acquire(store, Stand("node-1"))).Term, Ending);
     }
 
-    private async Task IsToldAsync(string connectionString, string what)
+    private async Task AssertFailsAsync(string connectionString, string what)
     {
         var options = EtcdOptions.Parse(connectionString);
         var trouble = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(Store(connectionString), Stand("node-1")));

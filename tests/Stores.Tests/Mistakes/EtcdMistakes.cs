@@ -80,7 +80,7 @@ internal static class EtcdMistakes
                 new Edit(Store + "Client/EtcdCalls.cs", "(connection.Member + 1) % _options.Endpoints.Count", "connection.Member")),
             Loses("The_next_endpoint_is_asked_where_one_refuses_and_where_one_hangs")),
         new(new("a token for ever", "etcd forgets them when it restarts, and after five minutes",
-                new Edit(Store + "Client/EtcdSession.cs", "attempt == 1 && token", "attempt == 0 && token")),
+                new Edit(Store + "Client/EtcdSession.cs", "attempt < MaxAttempts &&", "attempt > MaxAttempts &&")),
             new Fact(typeof(TroubleTests), "Users_and_passwords")),
     ];
 

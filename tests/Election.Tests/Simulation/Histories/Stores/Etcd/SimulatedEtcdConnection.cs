@@ -135,6 +135,8 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
 
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
+            if (Current is not null)
+                return false;
             Current = await calls.AskAsync<LeaseKeepAliveResponse>(_request!, cancellationToken);
             return true;
         }

@@ -1,0 +1,27 @@
+using Grpc.Core;
+
+namespace AspireElection.Stores.Etcd;
+
+/// <summary>Classifies a failed request by its gRPC status code, to decide whether and where it is repeated.</summary>
+internal static class EtcdFailure
+{
+    /// <summary>Whether an exception is a failure of the request, as opposed to a defect.</summary>
+    public static bool IsExpected(Exception exception) =>
+        exception is RpcException or OperationCanceledException or ObjectDisposedException;
+
+    /// <summary>Whether the server responded with an error.</summary>
+    public static bool IsRefusal(Exception exception) =>
+        exception is RpcException { Status.DebugException: null, StatusCode: not StatusCode.Cancelled };
+
+    /// <summary>Whether another member may succeed, because this one is down, a learner or without a leader.</summary>
+    public static bool IsOfMember(Exception exception) => exception is not RpcException
+    {
+        StatusCode: StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.AlreadyExists or
+            StatusCode.OutOfRange or StatusCode.PermissionDenied or StatusCode.Unauthenticated or
+            StatusCode.ResourceExhausted
+    };
+
+    /// <summary>Whether the same member may succeed shortly, for example after etcd has elected a leader.</summary>
+    public static bool IsTransient(Exception exception) =>
+        IsRefusal(exception) && exception is RpcException { StatusCode: StatusCode.Unavailable };
+}
