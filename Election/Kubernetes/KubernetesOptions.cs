@@ -62,6 +62,12 @@ public sealed class KubernetesOptions
         return configuration;
     }
 
-    /// <summary>Address and namespace, for people.</summary>
-    public override string ToString() => $"{Configuration.Host.TrimEnd('/')}, namespace {Namespace}";
+    /// <summary>Returns the server's address, without credentials, and the namespace.</summary>
+    public override string ToString()
+    {
+        var server = Uri.TryCreate(Configuration.Host, UriKind.Absolute, out var uri) && uri.UserInfo.Length > 0
+            ? KubernetesErrors.NameOf(uri)
+            : Configuration.Host.TrimEnd('/');
+        return $"{server}, namespace {Namespace}";
+    }
 }

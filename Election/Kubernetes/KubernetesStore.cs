@@ -21,7 +21,7 @@ public sealed class KubernetesStore : IElectionStore
     private readonly IKubernetes _client;
     private readonly bool _ownsClient;
     private readonly LeaseApi _api;
-    private readonly Rights _rights;
+    private readonly Permissions _permissions;
     private volatile bool _disposed;
 
     /// <summary>Elections in Kubernetes; nothing is asked of it before the first call.</summary>
@@ -52,7 +52,7 @@ public sealed class KubernetesStore : IElectionStore
         ArgumentException.ThrowIfNullOrEmpty(space);
         (_client, _ownsClient) = (client, ownsClient);
         _api = new LeaseApi(client, space, clock);
-        _rights = new Rights(client, space, clock);
+        _permissions = new Permissions(client, space, clock);
         _observations = new Observations(Kind, seat => Of(seat.Election).Seat.Watch(seat));
     }
 
@@ -68,8 +68,8 @@ public sealed class KubernetesStore : IElectionStore
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
-        await _rights.CheckAsync(cancellationToken);
-        return await Of(candidacy.Election).Seat.AcquireAsync(candidacy, cancellationToken);
+        return await _permissions.AcquireAsync(
+            () => Of(candidacy.Election).Seat.AcquireAsync(candidacy, cancellationToken), cancellationToken);
     }
 
     /// <inheritdoc/>

@@ -66,8 +66,9 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
         }
     }
 
-    /// <summary>What went wrong, in one line for people.</summary>
-    public StoreUnavailableException Trouble(Exception exception, TimeSpan bound) => KubernetesTrouble.Of(client.BaseUri, space, exception, bound);
+    /// <summary>Describes a failed request in one line.</summary>
+    public StoreUnavailableException Error(Exception exception, TimeSpan bound) =>
+        KubernetesErrors.Create(client.BaseUri, space, exception, bound);
 
     /// <param name="ask">The request.</param>
     /// <param name="bound">How long to wait, over all attempts.</param>
@@ -80,6 +81,7 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
     {
         using var limit = new CancellationTokenSource(bound, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+        HttpOperationException? lastRefusal = null;
         try
         {
             for (var pause = FirstPause; ; pause *= 2)
@@ -96,25 +98,21 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
                 }
                 catch (HttpOperationException refusal) when (MayRepeat(refusal.Response.StatusCode, repeatable))
                 {
-                    try
-                    {
-                        await Task.Delay(pause, clock, either.Token);
-                    }
-                    catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-                    {
-                        throw Trouble(refusal, bound);
-                    }
+                    // If Retry-After exceeds the timeout, the call waits out the timeout, which paces its caller too.
+                    lastRefusal = refusal;
+                    var requested = RetryAfter.Of(refusal, Time.Now, limit: bound * 2);
+                    await Task.Delay(requested > pause ? requested : pause, clock, either.Token);
                 }
             }
         }
         catch (OperationCanceledException cancelled)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw Trouble(new TimeoutException(null, cancelled), bound);
+            throw Error((Exception?)lastRefusal ?? new TimeoutException(null, cancelled), bound);
         }
-        catch (Exception exception) when (KubernetesTrouble.Explains(exception))
+        catch (Exception exception) when (KubernetesErrors.IsExpected(exception))
         {
-            throw Trouble(exception, bound);
+            throw Error(exception, bound);
         }
     }
 

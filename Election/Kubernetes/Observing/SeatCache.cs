@@ -148,7 +148,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         catch (Exception exception)
         {
             // Whatever else it was: a watch that ends without saying so is waited for by its listeners for ever.
-            trouble = api.Trouble(exception, RequestBound.Longest);
+            trouble = api.Error(exception, RequestBound.Longest);
         }
 
         lock (_gate)
@@ -194,9 +194,16 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
         catch (k8s.Autorest.HttpOperationException refusal) when (refusal.Response.StatusCode is System.Net.HttpStatusCode.Forbidden or System.Net.HttpStatusCode.Unauthorized)
         {
-            throw api.Trouble(refusal, RequestBound.Longest);
+            throw api.Error(refusal, RequestBound.Longest);
         }
-        catch (Exception exception) when (KubernetesTrouble.Explains(exception) || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (k8s.Autorest.HttpOperationException refusal)
+        {
+            // Without a watch no handover is seen, so the delay is limited like that of any other request.
+            var delay = RetryAfter.Of(refusal, api.Time.Now, limit: RequestBound.Of(Newest!.Duration));
+            await Task.Delay(delay, Clock, cancellationToken);
+        }
+        catch (Exception exception) when (KubernetesErrors.IsExpected(exception) ||
+            (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             // The next look tells whether the server is there.
         }

@@ -11,11 +11,11 @@ internal sealed class SeatWrite
 
     /// <param name="record">The term that is taken, renewed or given back.</param>
     /// <param name="seen">The version that it follows.</param>
-    /// <param name="now">The server's time. Others compare it with the time of the last renewal, and it has to be another.</param>
+    /// <param name="now">The server's time.</param>
     public SeatWrite(TermRecord record, SeatView seen, DateTimeOffset now)
     {
-        var isNew = seen.Own?.Token != record.Token;
-        var time = Later(now, seen.Lease?.Spec?.RenewTime);
+        var previous = seen.Own?.Token == record.Token ? seen.Lease?.Spec : null;
+        var (acquireTime, renewTime) = LeaseTimes.Next(previous, record.Since, now);
         _before = seen.Lease?.Metadata.ResourceVersion;
         Annotations = new() { [TermRecord.Annotation] = record.ToText() };
         Spec = new V1LeaseSpec
@@ -23,8 +23,8 @@ internal sealed class SeatWrite
             // Given back as the elector of Go does: an empty holder and a second. Some make a Lease anew that has no holder at all.
             HolderIdentity = record.Released ? string.Empty : record.Identity,
             LeaseDurationSeconds = record.Released ? 1 : (int)Math.Ceiling(record.Lease.TotalSeconds),
-            AcquireTime = isNew || record.Released ? time : seen.Lease?.Spec?.AcquireTime ?? time,
-            RenewTime = time,
+            AcquireTime = record.Released ? renewTime : acquireTime,
+            RenewTime = renewTime,
             LeaseTransitions = record.Transitions,
         };
     }
@@ -42,15 +42,6 @@ internal sealed class SeatWrite
         ["renewTime"] = Text(Spec.RenewTime!.Value),
         ["leaseTransitions"] = Spec.LeaseTransitions,
     });
-
-    private static DateTime Later(DateTimeOffset now, DateTime? before)
-    {
-        var time = now.UtcDateTime;
-        if (before is { } last && time - last.ToUniversalTime() is { Ticks: < 10 and > -TimeSpan.TicksPerSecond })
-            time = last.ToUniversalTime().AddMicroseconds(1);
-        // The client writes a whole second without its fraction, and the server takes none without.
-        return time.Ticks % TimeSpan.TicksPerSecond < 10 ? time.AddMicroseconds(1) : time;
-    }
 
     private static string Text(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
 }

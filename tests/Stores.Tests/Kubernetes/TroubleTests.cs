@@ -83,22 +83,6 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
     }
 
     [Fact]
-    public async Task One_right_that_is_missing_is_named_alone()
-    {
-        await GrantAsync(new V1Role
-        {
-            Metadata = new V1ObjectMeta { Name = "no-watch" },
-            Rules = [new V1PolicyRule { ApiGroups = ["coordination.k8s.io"], Resources = ["leases"], Verbs = ["create", "list", "patch"] }],
-        });
-        await using var store = new KubernetesStore(new KubernetesOptions(Server.Configuration("worker", Space)));
-        // The server knows a new role a moment later.
-        await Until(
-            async () => (await Assert.ThrowsAsync<StoreUnavailableException>(() => store.AcquireAsync(Stand("node-1"), default).AsTask()))
-                .Message.Contains($"does not let this node watch leases in namespace '{Space}'", StringComparison.Ordinal),
-            "only one right is missing");
-    }
-
-    [Fact]
     public async Task A_token_that_has_expired_is_read_again()
     {
         var file = Path.GetTempFileName();
@@ -107,12 +91,14 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
         configuration.TokenProvider = new ServiceAccountToken(file);
         await using var store = new KubernetesStore(new KubernetesOptions(configuration));
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1")));
-        Assert.EndsWith("refused the credentials (401); renew the token or the certificate of this node", refused.Message);
+        Assert.Contains("(401: Unauthorized); unless it is still starting, renew", refused.Message);
+        Assert.False(refused.RightIsMissing);
         await File.WriteAllTextAsync(file, "admin\n");
         var held = await Acquire(store, Stand("node-1"));
         File.Delete(file);
         refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.RenewAsync(held.Term, TimeSpan.FromMinutes(1), default).AsTask());
-        Assert.EndsWith("cannot be asked, because the token of the service account cannot be read; look at its file", refused.Message);
+        Assert.Contains("this node's token cannot be read", refused.Message);
+        Assert.Contains(file, refused.Message);
     }
 
     [Fact]

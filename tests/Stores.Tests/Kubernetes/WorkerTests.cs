@@ -26,7 +26,7 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
         var (role, binding) = (objects.OfType<V1Role>().Single(), objects.OfType<V1RoleBinding>().Single());
         Assert.Equal((role.Kind, role.Metadata.Name), (binding.RoleRef.Kind, binding.RoleRef.Name));
         await GrantAsync(role);
-        // The server's authorizer learns of a new role asynchronously, and a worker without permissions exits at startup.
+        // The server's authorizer learns of a new role asynchronously.
         var review = new V1SubjectAccessReview
         {
             Spec = new V1SubjectAccessReviewSpec

@@ -1,0 +1,111 @@
+using System.Net;
+using AspireElection.Stores.Kubernetes;
+using AspireElection.Stores.Tests.Servers;
+using k8s;
+using k8s.Models;
+
+namespace AspireElection.Stores.Tests.Kubernetes;
+
+/// <summary>Only a denial that persists is reported as a missing permission, on which a worker exits.</summary>
+public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(server)
+{
+    private const string Denial = """leases is forbidden: User \"worker\" cannot list resource \"leases\" """;
+
+    [Theory]
+    [InlineData(HttpStatusCode.Forbidden)]
+    [InlineData(HttpStatusCode.Unauthorized)]
+    public async Task A_starting_server_that_refuses_everything_is_not_a_missing_permission(HttpStatusCode status)
+    {
+        var isStarting = true;
+        using var client = Tampered(_ => Volatile.Read(ref isStarting) ? Tampering.Refusal(status, Denial) : null);
+        var store = Store(client);
+        Assert.False((await FailAsync(store)).RightIsMissing);
+        Volatile.Write(ref isStarting, false);
+        await Acquire(store, Stand("node-1"));
+    }
+
+    [Fact]
+    public async Task A_node_that_starts_before_its_role_binding_is_loaded_leads()
+    {
+        var reviews = 0;
+        using var client = Tampered(request => IsReview(request) && Interlocked.Increment(ref reviews) <= 12
+            ? new HttpResponseMessage { Content = new StringContent("""{"spec":{},"status":{"allowed":false}}""") }
+            : null);
+        await Acquire(Store(client), Stand("node-1"));
+    }
+
+    [Fact]
+    public async Task A_node_whose_requests_are_denied_briefly_after_its_review_leads()
+    {
+        var requests = 0;
+        using var client = Tampered(request => !IsReview(request) && Interlocked.Increment(ref requests) <= 3
+            ? Tampering.Refusal(HttpStatusCode.Forbidden, Denial)
+            : null);
+        await Acquire(Store(client), Stand("node-1"));
+    }
+
+    [Fact]
+    public async Task A_single_missing_verb_is_named()
+    {
+        var rule = new V1PolicyRule
+        {
+            ApiGroups = ["coordination.k8s.io"],
+            Resources = ["leases"],
+            Verbs = ["create", "list", "patch"],
+        };
+        await GrantAsync(new V1Role { Metadata = new V1ObjectMeta { Name = "no-watch" }, Rules = [rule] });
+        using var client = new k8s.Kubernetes(Server.Configuration("worker", Space));
+        var store = Store(client);
+        var expected = $"does not let this node watch leases in namespace '{Space}'";
+        // The authorizer learns of a new role asynchronously.
+        await Until(
+            async () => await FailAsync(store) is { RightIsMissing: true } error &&
+                error.Message.Contains(expected, StringComparison.Ordinal),
+            "only one verb is missing");
+    }
+
+    [Fact]
+    public async Task An_anonymous_user_who_may_not_request_a_review_lacks_a_permission()
+    {
+        using var client = new k8s.Kubernetes(Server.Configuration(token: ""));
+        var error = await FailAsync(Store(client));
+        Assert.True(error.RightIsMissing);
+        Assert.Contains("User \"system:anonymous\" cannot list", error.Message);
+    }
+
+    [Fact]
+    public async Task A_namespace_that_is_being_deleted_is_not_a_missing_permission()
+    {
+        await Client.CoreV1.DeleteNamespaceAsync(Space);
+        // The admission plugin learns of the deletion asynchronously.
+        var probe = new V1Lease { Metadata = new V1ObjectMeta { Name = "probe" } };
+        await Until(
+            async () => await Record.ExceptionAsync(
+                () => Client.CoordinationV1.CreateNamespacedLeaseAsync(probe, Space, dryRun: "All")) is not null,
+            "the namespace refuses new objects");
+        var error = await FailAsync(Store(Client));
+        Assert.False(error.RightIsMissing);
+        Assert.Contains("because it is being terminated); check the quotas", error.Message);
+    }
+
+    private static bool IsReview(HttpRequestMessage request) =>
+        request.RequestUri!.AbsolutePath.EndsWith("/selfsubjectaccessreviews", StringComparison.Ordinal);
+
+    private k8s.Kubernetes Tampered(Func<HttpRequestMessage, HttpResponseMessage?> respond) =>
+        new(Server.Configuration(space: Space), new Tampering(respond));
+
+    private KubernetesStore Store(IKubernetes client) => Keep(new KubernetesStore(client, Space, new QuickRetries()));
+
+    private Task<StoreUnavailableException> FailAsync(KubernetesStore store) =>
+        Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1")));
+
+    /// <summary>The system's clock, except that the delay between denied attempts is a millisecond.</summary>
+    private sealed class QuickRetries : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var shortened = dueTime == Permissions.RetryDelay ? TimeSpan.FromMilliseconds(1) : dueTime;
+            return base.CreateTimer(callback, state, shortened, period);
+        }
+    }
+}
