@@ -121,7 +121,7 @@ public sealed class QuorumClient : IAsyncDisposable
         var count = new Headcount(_peers.Self, await VotersAsync(election, cancellationToken));
         await _requests.AskMajorityAsync(election, question, body, Limit, count, take, cancellationToken);
         if (!count.IsMajority)
-            throw new StoreUnavailableException(count.NoMajority);
+            throw NoMajority(count);
     }
 
     /// <summary>Who may vote. Peers may have been made eligible since the start: the list only grows, so the longest that is told counts.</summary>
@@ -139,8 +139,11 @@ public sealed class QuorumClient : IAsyncDisposable
                 count.Voters = told.Eligible;
             return true;
         }, cancellationToken);
-        return count.IsMajority ? count.Voters : throw new StoreUnavailableException(count.NoMajority);
+        return count.IsMajority ? count.Voters : throw NoMajority(count);
     }
+
+    private StoreUnavailableException NoMajority(Headcount count) =>
+        new(count.NoMajority + _connections.DescribeFailures(count.Silent));
 
     private void Hear(Connection connection, ReadOnlyMemory<byte> content)
     {

@@ -72,7 +72,7 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
             QuorumLog.RefusedBy(logger, peer, Text(why));
     }
 
-    private static string Text(ConnectionRefusal why) => why switch
+    public static string Text(ConnectionRefusal why) => why switch
     {
         ConnectionRefusal.Key => "it has another cluster key; give all peers the same ELECTION_CLUSTER_KEY",
         ConnectionRefusal.List => "it has another list of peers or of initial leaders; give all peers the same ids",

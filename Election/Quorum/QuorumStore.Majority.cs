@@ -79,6 +79,11 @@ public sealed partial class QuorumStore
 
         _reporter.Majority(election, count.Reached, count.Voters.Count);
         if (!count.IsMajority)
-            throw new StoreUnavailableException($"{count.NoMajority} ({string.Join(", ", count.Silent)} {(IsCut() ? "are cut off by a drill" : "did not answer")})");
+        {
+            var state = IsCut() ? "are cut off by a drill" : "did not answer";
+            throw new StoreUnavailableException(
+                $"{count.NoMajority} ({string.Join(", ", count.Silent)} {state})" +
+                _connections.DescribeFailures(count.Silent));
+        }
     }
 }

@@ -19,14 +19,14 @@ internal static partial class FolderSync
             return;
         var handle = Open(folder, ReadOnly);
         if (handle < 0)
-            throw new IOException($"The folder '{folder}' cannot be opened (error {Marshal.GetLastPInvokeError()}).");
+            throw new IOException($"Cannot open the folder '{folder}': {Marshal.GetLastPInvokeErrorMessage()}.");
         try
         {
             // On macOS, fsync leaves the data in the drive's cache. F_FULLFSYNC does not, but some file systems reject it.
             if (OperatingSystem.IsMacOS() && Control(handle, MacFullSync) == 0)
                 return;
             if (Sync(handle) != 0)
-                throw new IOException($"The folder '{folder}' cannot be written to the disk (error {Marshal.GetLastPInvokeError()}).");
+                throw new IOException($"Cannot flush the folder '{folder}': {Marshal.GetLastPInvokeErrorMessage()}.");
         }
         finally
         {

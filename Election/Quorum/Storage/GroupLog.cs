@@ -95,7 +95,8 @@ internal sealed class GroupLog : IDisposable
             throw new StoreUnavailableException(
                 $"quorum: the log '{path}' cannot be used: {damaged.Message}. See that all other peers run and that one of them leads, then move this file away "
                 + "and start this node again: it gets everything from them, and does not vote before. "
-                + $"Only where no peer has a log any more, remove '{Path.GetFileName(log.MarkPath)}' beside it as well");
+                + $"Only where no peer has a log any more, remove '{Path.GetFileName(log.MarkPath)}' beside it as well",
+                damaged);
         }
         catch
         {

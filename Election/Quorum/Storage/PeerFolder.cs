@@ -23,7 +23,9 @@ internal sealed class PeerFolder : IDisposable
         catch (IOException failure) when (IsLocked(failure))
         {
             throw new StoreUnavailableException(
-                $"quorum: another process has the folder '{Root}' of peer {peer}; end it, or give this node another name or data folder");
+                $"quorum: another process has the folder '{Root}' of peer {peer}; " +
+                "stop it, or give this node another name or data folder",
+                failure);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

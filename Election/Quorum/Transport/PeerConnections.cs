@@ -66,6 +66,10 @@ internal sealed class PeerConnections : IAsyncDisposable
             dial.Send(content);
     }
 
+    /// <summary>Returns why peers cannot be connected to, as a suffix for an error message; it may be empty.</summary>
+    public string DescribeFailures(IEnumerable<string> peers) => string.Concat(
+        peers.Select(peer => _dials.GetValueOrDefault(peer)?.LastFailure is { } cause ? $". {peer}: {cause}" : ""));
+
     /// <summary>Serves a connection that somebody dialled, until it ends.</summary>
     public async Task ServeAsync(WebSocket socket, CancellationToken cancellationToken)
     {

@@ -29,6 +29,7 @@ internal sealed class PeerDial : IAsyncDisposable
     private readonly CancellationTokenSource _closing = new();
     private readonly Task _running;
     private volatile bool _isUp;
+    private volatile string? _lastFailure;
 
     public PeerDial(
         string peer,
@@ -52,6 +53,9 @@ internal sealed class PeerDial : IAsyncDisposable
         _wake = new Wake(clock, Slice);
         _running = Apart.Start(RunAsync);
     }
+
+    /// <summary>Why the latest attempt to connect failed, or null if it succeeded.</summary>
+    public string? LastFailure => _lastFailure;
 
     /// <summary>Sends as soon as there is a connection; what waits for longer than a second is dropped.</summary>
     public void Send(byte[] content) => _queue.Add(content);
@@ -91,17 +95,21 @@ internal sealed class PeerDial : IAsyncDisposable
                 socket.Options.KeepAliveTimeout = Probe;
                 if (await DialAsync(socket) is { } connection)
                 {
-                    _isUp = true;
+                    (_isUp, _lastFailure) = (true, null);
                     await connection.RunAsync(_heard, _closing.Token);
                 }
             }
             catch (Exception away) when (away is WebSocketException or HttpRequestException or IOException or OperationCanceledException or TimeoutException)
             {
-                // The peer is not there; who waits for its answer says so.
+                // An unreachable peer is normal, so the cause is only reported by a call that lacks a majority.
+                _lastFailure = away is OperationCanceledException or TimeoutException
+                    ? $"the connection to {_address.Authority} timed out"
+                    : ForeignText.Line(away.GetBaseException().Message.TrimEnd('.'), 200);
             }
             catch (Exception unexpected)
             {
                 // Whatever it was: a peer that is never dialled again is one vote less for good.
+                _lastFailure = ForeignText.Line(unexpected.Message.TrimEnd('.'), 200);
                 _reporter.ConnectionFailed(_peer, unexpected);
             }
             finally
@@ -122,7 +130,7 @@ internal sealed class PeerDial : IAsyncDisposable
         await socket.ConnectAsync(_address, _http, either.Token);
         var greeted = await socket.ReceiveAsync(Handshake.Largest, either.Token) is { } greeting ? Handshake.ReadGreeting(greeting) : null;
         if (greeted is null)
-            throw new IOException("No peer of this version.");
+            throw new IOException("The server is not a quorum peer of a compatible version.");
         var claim = new Claim(_peers.Self, _peer, _peers.Fingerprint, Handshake.NewNonce());
         await socket.SendAsync(Handshake.Write(claim, greeted, _key), either.Token);
         var refusal = await socket.ReceiveAsync(Handshake.Largest, either.Token) is { } verdict
@@ -131,6 +139,7 @@ internal sealed class PeerDial : IAsyncDisposable
         if (refusal != ConnectionRefusal.None)
         {
             // A wrong setting does not mend itself within a second: the pauses go on growing.
+            _lastFailure = QuorumReporter.Text(refusal);
             _reporter.RefusedBy(_peer, refusal);
             return null;
         }

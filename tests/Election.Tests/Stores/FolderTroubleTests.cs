@@ -45,7 +45,8 @@ public sealed class FolderTroubleTests : FolderFixture
             {
                 var told = await Assert.ThrowsAsync<StoreUnavailableException>(
                     () => store.RenewAsync(term, TimeSpan.FromMinutes(1), default).AsTask());
-                Assert.Contains("space", told.Message, StringComparison.Ordinal);
+                Assert.Contains("No space left", told.Message, StringComparison.Ordinal);
+                Assert.Contains("has free space", told.Message, StringComparison.Ordinal);
                 Assert.DoesNotContain('\n', told.Message);
             }
 

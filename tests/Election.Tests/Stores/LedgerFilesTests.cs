@@ -43,6 +43,7 @@ public sealed class LedgerFilesTests : FolderFixture
         File.WriteAllText(document, "{\"values\":");
         var told = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.ReadAsync("jobs", "", _none).AsTask());
         Assert.Contains(document, told.Message, StringComparison.Ordinal);
+        Assert.Contains("Restore the file", told.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<StoreUnavailableException>(() => store.WriteAsync(TermOf(6), "key", "2", _none).AsTask());
     }
 

@@ -29,9 +29,9 @@ internal static partial class OwnFolder
             if (made.UnixFileMode != OwnerOnly)
                 made.UnixFileMode = OwnerOnly;
         }
-        catch (UnauthorizedAccessException)
+        catch (UnauthorizedAccessException denied)
         {
-            throw Refused(folder, "belongs to another user");
+            throw Refused(folder, "belongs to another user", denied);
         }
     }
 
@@ -49,8 +49,10 @@ internal static partial class OwnFolder
         }
     }
 
-    private static StoreUnavailableException Refused(string folder, string why) =>
-        new($"the default folder '{folder}' {why}, who could decide who leads. Remove it, or choose another folder.");
+    private static StoreUnavailableException Refused(string folder, string why, Exception? cause = null) => new(
+        $"the default folder '{folder}' {why}{(cause is null ? "" : $" ({cause.Message})")}, " +
+        "so another user could control the election. Remove it, or choose another folder.",
+        cause);
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(int folder, string path, int flags, uint wanted, [Out] byte[] found);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 
 namespace AspireElection.Stores.Files;
 
@@ -137,9 +138,16 @@ internal sealed class StoreFolder
         {
             throw new StoreUnavailableException(
                 $"the election folder '{Root}' cannot be used: {failure.Message.ReplaceLineEndings(" ")} "
-                + "Choose a folder that this user may create and write.", failure);
+                + AdviceFor(failure), failure);
         }
     }
+
+    private static string AdviceFor(Exception failure) => failure switch
+    {
+        { InnerException: JsonException } => "Restore the file, or delete it to start with an empty ledger.",
+        _ when IsPermanent(failure) => "Choose a folder that this user may create and write.",
+        _ => "Check that the disk is writable and has free space, and that no other application locks these files.",
+    };
 
     /// <summary>Temporary files of processes that died while writing; time decides about garbage only.</summary>
     private void Sweep()

@@ -25,7 +25,9 @@ internal sealed class WaitingLine(ISeatFolder folder)
             // Somebody looked whether it is alive before it was locked, and removes it now.
         }
 
-        throw new StoreUnavailableException($"a place in the line was taken away {Attempts} times");
+        throw new StoreUnavailableException(
+            $"this node's queue file in the election folder was deleted {Attempts} times while it was being created. " +
+            "Check whether another application deletes files there.");
     }
 
     /// <summary>The best living waiter; null when nobody waits.</summary>

@@ -124,7 +124,7 @@ public sealed class PeersTests
         peers.Stores[0].IsCut = static () => false;
         peers.Stores[1].IsCut = peers.Stores[2].IsCut = static () => true;
         var none = await Assert.ThrowsAsync<StoreUnavailableException>(() => client.ListAsync(Election, default));
-        Assert.Equal("quorum: no majority: 1 of 3 peers reachable", none.Message);
+        Assert.StartsWith("quorum: no majority: 1 of 3 peers reachable", none.Message, StringComparison.Ordinal);
     }
 
     private static Candidacy Stand(string node, TimeSpan lease) => new(Election, new CandidateId(node, Guid.NewGuid().ToString("N")), lease);
