@@ -6,8 +6,9 @@ namespace AspireElection.Stores.Etcd;
 internal static class EtcdFailure
 {
     /// <summary>Whether an exception is a failure of the request, as opposed to a defect.</summary>
-    public static bool IsExpected(Exception exception) =>
-        exception is RpcException or OperationCanceledException or ObjectDisposedException;
+    /// <remarks>gRPC does not wrap the transport's exception if a connection breaks during a stream's write.</remarks>
+    public static bool IsExpected(Exception exception) => exception is
+        RpcException or IOException or HttpRequestException or OperationCanceledException or ObjectDisposedException;
 
     /// <summary>Whether the server responded with an error.</summary>
     public static bool IsRefusal(Exception exception) =>

@@ -20,7 +20,7 @@ internal sealed class WatchStream : IDisposable
     private readonly CancellationTokenSource _ending = new();
 
     private readonly TaskCompletionSource _begun = new();
-    private volatile StoreUnavailableException? _trouble;
+    private volatile StoreUnavailableException? _failure;
 
     /// <summary>Watches the keys that begin so.</summary>
     /// <param name="calls">To the server.</param>
@@ -41,7 +41,7 @@ internal sealed class WatchStream : IDisposable
     public bool HasBegun => _begun.Task.IsCompletedSuccessfully;
 
     /// <summary>Why nothing will be heard any more; null while something may.</summary>
-    public StoreUnavailableException? Trouble => _trouble;
+    public StoreUnavailableException? Trouble => _failure;
 
     /// <summary>Returns when the server watches.</summary>
     public Task BegunAsync(CancellationToken cancellationToken) => _begun.Task.WaitAsync(cancellationToken);
@@ -74,7 +74,7 @@ internal sealed class WatchStream : IDisposable
                 $"ended a watch ({exception.GetType().Name}: {ForeignText.Line(exception.Message)}); reconnecting");
         }
 
-        _trouble = failure;
+        _failure = failure;
         _begun.TrySetException(failure);
         _ = _begun.Task.Exception; // Nobody may be waiting for the begin.
         _changed();

@@ -65,7 +65,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
     public SeatView? CurrentFor(Sleeper listener)
     {
         lock (_gate)
-            return _listeners[listener] is { } trouble ? throw trouble : _isCurrent ? _newest : null;
+            return _listeners[listener] is { } failure ? throw failure : _isCurrent ? _newest : null;
     }
 
     /// <summary>Asks the server for the Lease as it is now.</summary>
@@ -121,7 +121,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
 
     private async Task WatchAsync(CancellationTokenSource watching)
     {
-        StoreUnavailableException? trouble = null;
+        StoreUnavailableException? failure = null;
         try
         {
             for (var pause = FirstPause; ;)
@@ -143,12 +143,12 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
         catch (StoreUnavailableException exception)
         {
-            trouble = exception;
+            failure = exception;
         }
         catch (Exception exception)
         {
             // Whatever else it was: a watch that ends without saying so is waited for by its listeners for ever.
-            trouble = api.Error(exception, RequestBound.Longest);
+            failure = api.Error(exception, RequestBound.Longest);
         }
 
         lock (_gate)
@@ -157,7 +157,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
                 return;
             (_watching, _isCurrent) = (null, false);
             foreach (var listener in _listeners.Keys.ToList())
-                _listeners[listener] = trouble;
+                _listeners[listener] = failure;
             WakeAll();
         }
     }

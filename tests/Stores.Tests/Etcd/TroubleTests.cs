@@ -65,6 +65,17 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
         await AssertFailsAsync($"https://127.0.0.1:{Server.Port}", "use http:// if it does not use TLS");
 
     [Fact]
+    public async Task A_connection_that_breaks_during_a_write_to_a_stream_is_reported_and_replaced()
+    {
+        var read = Txn.Of(Txn.Get(EtcdKeys.Terms));
+        var before = await Admin.DoAsync(read, Ending);
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(
+            async () => await Admin.AskAsync<bool>((_, _) => throw new IOException("Connection reset"), Bound, Ending));
+        Assert.Contains("(Connection reset)", error.Message);
+        Assert.NotSame(before.Connection, (await Admin.DoAsync(read, Ending)).Connection);
+    }
+
+    [Fact]
     public async Task The_error_names_the_cause_of_each_endpoint()
     {
         using var absent = new RefusingPort();
