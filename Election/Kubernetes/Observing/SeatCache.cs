@@ -65,7 +65,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
     public SeatView? CurrentFor(Sleeper listener)
     {
         lock (_gate)
-            return _listeners[listener] is { } trouble ? throw trouble : _isCurrent ? _newest : null;
+            return _listeners[listener] is { } failure ? throw failure : _isCurrent ? _newest : null;
     }
 
     /// <summary>Asks the server for the Lease as it is now.</summary>
@@ -121,7 +121,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
 
     private async Task WatchAsync(CancellationTokenSource watching)
     {
-        StoreUnavailableException? trouble = null;
+        StoreUnavailableException? failure = null;
         try
         {
             for (var pause = FirstPause; ;)
@@ -143,12 +143,12 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
         catch (StoreUnavailableException exception)
         {
-            trouble = exception;
+            failure = exception;
         }
         catch (Exception exception)
         {
             // Whatever else it was: a watch that ends without saying so is waited for by its listeners for ever.
-            trouble = api.Trouble(exception, RequestBound.Longest);
+            failure = api.Error(exception, RequestBound.Longest);
         }
 
         lock (_gate)
@@ -157,7 +157,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
                 return;
             (_watching, _isCurrent) = (null, false);
             foreach (var listener in _listeners.Keys.ToList())
-                _listeners[listener] = trouble;
+                _listeners[listener] = failure;
             WakeAll();
         }
     }
@@ -194,9 +194,16 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
         catch (k8s.Autorest.HttpOperationException refusal) when (refusal.Response.StatusCode is System.Net.HttpStatusCode.Forbidden or System.Net.HttpStatusCode.Unauthorized)
         {
-            throw api.Trouble(refusal, RequestBound.Longest);
+            throw api.Error(refusal, RequestBound.Longest);
         }
-        catch (Exception exception) when (KubernetesTrouble.Explains(exception) || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (k8s.Autorest.HttpOperationException refusal)
+        {
+            // Without a watch no handover is seen, so the delay is limited like that of any other request.
+            var delay = RetryAfter.Of(refusal, api.Time.Now, limit: RequestBound.Of(Newest!.Duration));
+            await Task.Delay(delay, Clock, cancellationToken);
+        }
+        catch (Exception exception) when (KubernetesErrors.IsExpected(exception) ||
+            (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             // The next look tells whether the server is there.
         }
