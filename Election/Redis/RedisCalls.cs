@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using StackExchange.Redis;
-using StackExchange.Redis.KeyspaceIsolation;
 
 namespace AspireElection.Stores.Redis;
 
@@ -20,21 +19,38 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     private static readonly TimeSpan LongestQueued = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _room = new(MostUnderWay);
-    private readonly ServerLook _look = ServerLook.Of(connection, clock);
+    private readonly ServerDiagnosis _diagnosis = ServerDiagnosis.Of(connection, clock);
+    private readonly SentinelPrimary? _sentinel = SentinelPrimary.Of(connection, clock);
+
+    /// <summary>The client adds this prefix to its subscriptions, but not to the channels in a script.</summary>
+    private readonly string _clientChannelPrefix = (string?)connection.CopyOptions().ChannelPrefix ?? "";
+
     private bool? _isCluster;
 
     public TimeProvider Clock => clock;
 
     public ServerClock ServerClock { get; } = new(clock);
 
+    public GarnetCheck Garnet { get; } = GarnetCheck.Of(connection, clock);
+
+    public DeadConnectionTimeout? DeadConnectionTimeout { get; } = DeadConnectionTimeout.Of(connection);
+
     /// <summary>Before the names of all keys and channels.</summary>
     public string KeyPrefix { get; set; } = "";
 
     public string ChannelPrefix(string election) => RedisKeys.ChannelPrefix(KeyPrefix, election, connection.GetDatabase().Database);
 
-    /// <summary>The server that has the seat of an election, and how the client reaches it. Waits for its answer.</summary>
-    public (EndPoint Server, ConfigurationOptions Settings) ServerOf(string election) =>
-        (Database.IdentifyEndpoint(RedisKeys.Seat(election)[0]) ?? throw new TimeoutException(), ConfigurationOptions.Parse(connection.Configuration));
+    /// <summary>The full name of the channel that a leader subscribes to on its dedicated connection.</summary>
+    public string LeaderChannel(Term term) =>
+        _clientChannelPrefix + RedisKeys.Leads(ChannelPrefix(term.Election), term.Token);
+
+    /// <summary>The server that holds an election's lease, and the client's options. Blocks on a request.</summary>
+    public (EndPoint Server, ConfigurationOptions Settings) ServerOf(string election)
+    {
+        var key = RedisKeys.Seat(election)[0].Prepend(KeyPrefix);
+        var server = _sentinel?.Last ?? connection.GetDatabase().IdentifyEndpoint(key) ?? throw new TimeoutException();
+        return (server, connection.CopyOptions());
+    }
 
     /// <summary>Runs a script of <c>Seat.lua</c>.</summary>
     /// <param name="script">Which one.</param>
@@ -48,14 +64,15 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         RedisScript script, string election, string me, RedisValue[] values, TimeSpan bound, CancellationToken cancellationToken, Action<RedisResult>? late = null) =>
         AskAsync(db => db.EvaluateAsync(script, RedisKeys.Seat(election), [Prefixes(election, db.Database), me, .. values]), bound, cancellationToken, script.CanWait, late);
 
-    public ValueTask<T> AskAsync<T>(Func<IDatabase, Task<T>> request, CancellationToken cancellationToken) =>
+    public ValueTask<T> AskAsync<T>(Func<RedisTarget, Task<T>> request, CancellationToken cancellationToken) =>
         AskAsync(request, RequestBound.Longest, cancellationToken);
 
     /// <summary>Subscribes; returns when messages are being heard, or when the client will see to it on its next connection.</summary>
     public async ValueTask SubscribeAsync(
         RedisChannel channel, Action<RedisChannel, RedisValue> heard, TimeSpan bound, CancellationToken cancellationToken) =>
-        await AskAsync(
-            async _ =>
+        await RunAsync(
+            ConnectionType.Subscription,
+            async () =>
             {
                 await connection.GetSubscriber().SubscribeAsync(channel, heard);
                 if (IsCluster)
@@ -63,8 +80,9 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
                 return true;
             },
             bound,
-            cancellationToken,
-            canWait: true);
+            canWait: true,
+            late: null,
+            cancellationToken);
 
     /// <summary>Unsubscribes, some time: nobody waits for it.</summary>
     public void Unsubscribe(RedisChannel channel, Action<RedisChannel, RedisValue> heard)
@@ -80,13 +98,13 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         }
     }
 
-    public StoreUnavailableException Broken() => RedisTrouble.OfBreak(connection);
+    public StoreUnavailableException Broken() => RedisErrors.Unavailable(connection, "closed the connection; retrying");
 
     public StoreUnavailableException Unconfirmed(string found, Exception? exception = null) =>
-        RedisTrouble.OfConfirmation(connection, found, exception);
+        RedisErrors.Unavailable(connection, found, exception);
 
-    /// <summary>Why a leader has no connection of its own.</summary>
-    public string LeaderConnectionTrouble(string found) => RedisTrouble.OfLeaderConnection(connection, found);
+    /// <summary>Explains why a leader has no dedicated connection.</summary>
+    public string LeaderConnectionError(string found) => RedisErrors.OfLeaderConnection(connection, found);
 
     /// <summary>Known once a server was reached; it stays what it is.</summary>
     private bool IsCluster
@@ -102,32 +120,53 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         }
     }
 
-    /// <summary>As <c>Seat.lua</c> reads them.</summary>
-    private string Prefixes(string election, int database) => IsCluster
-        ? $"{RedisKeys.ChannelPrefix(KeyPrefix, election, database)}|{RedisKeys.RoutedPrefix(KeyPrefix, election, database)}"
-        : RedisKeys.ChannelPrefix(KeyPrefix, election, database);
+    /// <summary>The channel prefixes in the format that <c>Seat.lua</c> parses.</summary>
+    private string Prefixes(string election, int database)
+    {
+        var routed = IsCluster ? RedisKeys.RoutedPrefix(KeyPrefix, election, database) : "";
+        return $"{RedisKeys.ChannelPrefix(KeyPrefix, election, database)}|{routed}|{_clientChannelPrefix}";
+    }
 
-    private IDatabase Database => KeyPrefix.Length == 0 ? connection.GetDatabase() : connection.GetDatabase().WithKeyPrefix(KeyPrefix);
+    public ValueTask<T> AskAsync<T>(
+        Func<RedisTarget, Task<T>> request,
+        TimeSpan bound,
+        CancellationToken cancellationToken,
+        bool canWait = false,
+        Action<T>? late = null) =>
+        RunAsync(ConnectionType.Interactive, () => SendAsync(request), bound, canWait, late, cancellationToken);
 
-    public async ValueTask<T> AskAsync<T>(
-        Func<IDatabase, Task<T>> request, TimeSpan bound, CancellationToken cancellationToken, bool canWait = false, Action<T>? late = null)
+    private Task<T> SendAsync<T>(Func<RedisTarget, Task<T>> request) =>
+        _sentinel?.RunAsync(request, KeyPrefix) ?? request(new RedisTarget(connection.GetDatabase(), KeyPrefix));
+
+    private async ValueTask<T> RunAsync<T>(
+        ConnectionType type,
+        Func<Task<T>> request,
+        TimeSpan bound,
+        bool canWait,
+        Action<T>? late,
+        CancellationToken cancellationToken)
     {
         if (canWait && !await _room.WaitAsync(LongestQueued, cancellationToken))
-            throw RedisTrouble.Of(connection, _look, new TimeoutException(), LongestQueued);
+            throw RedisErrors.OfRequest(connection, _diagnosis, new TimeoutException(), LongestQueued);
         Task<T>? unanswered = null;
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
-            unanswered = request(Database);
+            unanswered = request();
             // Even an answer that is there already: who asked may be handing out the client's messages.
             var answer = await unanswered.WaitAsync(bound, clock, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
             unanswered = null;
+            DeadConnectionTimeout?.Restore(type);
             return answer;
         }
-        catch (Exception exception) when (RedisTrouble.Explains(exception))
+        catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
-            throw RedisTrouble.Of(connection, _look, exception, bound);
+            if (exception is TimeoutException)
+                DeadConnectionTimeout?.Lower(type);
+            else
+                DeadConnectionTimeout?.Restore(type);
+            throw RedisErrors.OfRequest(connection, _diagnosis, exception, bound);
         }
         finally
         {
@@ -149,7 +188,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
             var result = await answer;
             late?.Invoke(result);
         }
-        catch (Exception exception) when (RedisTrouble.Explains(exception) || exception is OperationCanceledException)
+        catch (Exception exception) when (RedisErrors.IsClientError(exception)
+            || exception is OperationCanceledException or StoreUnavailableException)
         {
             // Nobody waits for it any more: it was not applied, or its effect ends with its lease or its connection.
         }

@@ -21,6 +21,9 @@ internal static class RedisKeys
 
     public static RedisKey Fence(string election) => Key(election, "fence");
 
+    /// <summary>The prefix of the temporary keys of <see cref="AtomicityProbe"/>.</summary>
+    public static RedisKey Probe(string election) => Key(election, "probe:");
+
     public static RedisKey Members(string election) => Key(election, "members");
 
     public static RedisKey Ledger(string election) => Key(election, "ledger");

@@ -14,7 +14,7 @@ internal sealed class RedisScript
 #pragma warning restore CA5350
     }
 
-    public static RedisScript Acquire { get; } = new("Seat", "Acquire");
+    public static RedisScript Acquire { get; } = new("Seat", "Garnet", "Acquire");
 
     public static RedisScript Renew { get; } = new("Seat", "Renew");
 
@@ -40,6 +40,8 @@ internal sealed class RedisScript
     public static RedisScript Append { get; } = new("Fence", "Append");
 
     public static RedisScript FencedSet { get; } = new("Fence", "FencedSet");
+
+    public static RedisScript HoldKey { get; } = new("HoldKey");
 
     /// <summary>Whether no term depends on it, so that it may queue behind others.</summary>
     public bool CanWait { get; private init; }

@@ -14,6 +14,11 @@ namespace AspireElection.Stores.Redis;
 /// dead waiter beyond the eighth before the first that lives. Requests are bounded by a
 /// third of the lease, those without a lease by 5 s; beyond 256 at once, subscriptions, looks and heartbeats queue for up to 30 s. What holds over a wiped or promoted server stands in
 /// <see cref="Candidacy.KnownTerms"/> and <see cref="FencingToken"/>.
+/// <para>
+/// If the lease duration is below 10 s and the client's <see cref="ConfigurationOptions.AsyncTimeout"/> has its default
+/// value, the store lowers that timeout to half the lease duration (at least 1 s) while the server is unresponsive, so
+/// that the client replaces a dead connection sooner.
+/// </para>
 /// </remarks>
 public sealed class RedisStore : IElectionStore
 {
@@ -91,6 +96,7 @@ public sealed class RedisStore : IElectionStore
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
+        _calls.DeadConnectionTimeout?.Register(candidacy.LeaseDuration);
         var place = new RedisPlaceInLine(_calls, _clock, _confirmation, candidacy);
         var entry = KeyValuePair.Create((candidacy.Election, candidacy.Id), place);
         _places[entry.Key] = place;
@@ -214,6 +220,8 @@ public sealed class RedisStore : IElectionStore
     {
         using var detached = CallerContext.Leave();
         _connection.Dispose();
+        _calls.DeadConnectionTimeout?.Restore(ConnectionType.Interactive);
+        _calls.DeadConnectionTimeout?.Restore(ConnectionType.Subscription);
         foreach (var seat in _held.All)
             seat.Connection?.End();
         return ValueTask.CompletedTask;

@@ -12,13 +12,18 @@ internal static class ScriptEvaluation
         {
             return await database.ScriptEvaluateAsync(script.Hash, keys, values);
         }
-        catch (RedisServerException exception) when (exception.Message.StartsWith("NOSCRIPT", StringComparison.Ordinal))
+        catch (RedisServerException exception) when (IsUnknownScript(exception))
         {
             // A new or restarted server. The text goes by EVAL, because the client's own memory of which server
             // knows which script may be older than the restart.
-            return await database.ExecuteAsync(
-                "EVAL",
-                [script.Text, keys.Length, .. keys.Select(static k => (object)k), .. values.Select(static v => (object)v)]);
+            return await database.ExecuteAsync("EVAL", Arguments(script.Text, keys, values));
         }
     }
+
+    public static bool IsUnknownScript(RedisServerException exception) =>
+        exception.Message.StartsWith("NOSCRIPT", StringComparison.Ordinal);
+
+    /// <summary>The arguments of EVAL or EVALSHA.</summary>
+    public static object[] Arguments(string textOrHash, RedisKey[] keys, RedisValue[] values) =>
+        [textOrHash, keys.Length, .. keys.Select(static k => (object)k), .. values.Select(static v => (object)v)];
 }

@@ -12,8 +12,6 @@ namespace AspireElection.Workers.Stores;
 /// <summary>The servers of which a worker was told, and the store that was chosen.</summary>
 internal static class ElectionStores
 {
-    private static readonly int s_usualTimeout = new ConfigurationOptions().AsyncTimeout;
-
     /// <summary>Both clients where both addresses are known: jobs use them whichever store elects.</summary>
     public static void AddServers(this WebApplicationBuilder builder, WorkerSettings settings)
     {
@@ -25,7 +23,7 @@ internal static class ElectionStores
             new(OrdersOfAppHost.TokenVariable, settings.AdminToken),
         ]);
         if (store.Addresses.Redis is not null)
-            builder.AddRedisClient("redis", configureOptions: options => options.LeaveDeadConnections(settings.Election.LeaseDuration));
+            builder.AddRedisClient("redis");
         if (store.Addresses.Postgres is not null)
             builder.AddNpgsqlDataSource("postgres");
         builder.Services.AddSingleton(SqlMigration.InAssembly(typeof(ElectionStores).Assembly, "Migrations/"));
@@ -35,16 +33,6 @@ internal static class ElectionStores
         builder.Services.AddQuorumPeer(quorum.ToOptions(settings.Election.NodeId));
         // Before the elections are added: what comes later stops earlier, and a leader needs its connections to resign.
         builder.Services.AddHostedService<QuorumConnections>();
-    }
-
-    /// <summary>
-    /// A connection that a firewall has forgotten stays open and silent. The client leaves it after four times this limit, 20 s unless
-    /// somebody has chosen another: a node would miss several leaders meanwhile.
-    /// </summary>
-    private static void LeaveDeadConnections(this ConfigurationOptions options, TimeSpan lease)
-    {
-        if (options.AsyncTimeout == s_usualTimeout)
-            options.AsyncTimeout = (int)Math.Clamp(lease.TotalMilliseconds / 2, 1000, s_usualTimeout);
     }
 
     /// <summary>Where the election lives; behind the drills where an operator may run them.</summary>

@@ -42,9 +42,9 @@ internal sealed class LateRedisStore(Func<IConnectionMultiplexer> connect, Func<
         {
             return open(connect());
         }
-        catch (RedisConnectionException away)
+        catch (RedisConnectionException exception)
         {
-            throw new StoreUnavailableException($"the client of redis cannot connect ({away.FailureType}); start the server, or correct its address", away);
+            throw RedisErrors.OfConnect(exception);
         }
     }
 }

@@ -1,3 +1,4 @@
+using AspireElection.Timing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
@@ -17,10 +18,24 @@ internal sealed class NamedClient(string settings) : IAsyncDisposable
             $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {ForeignText.Name(name)} nor a connection string of that name (ConnectionStrings:NAME)."));
 
     /// <summary>Waits for the server. Called again after it threw.</summary>
+    /// <exception cref="StoreUnavailableException">The client cannot connect.</exception>
     public IConnectionMultiplexer Connect()
     {
-        lock (_gate)
-            return _client ??= ConnectionMultiplexer.Connect(settings);
+        try
+        {
+            lock (_gate)
+                return _client ??= ConnectionMultiplexer.Connect(settings);
+        }
+        catch (RedisConnectionException exception)
+        {
+            var options = ConfigurationOptions.Parse(settings);
+            options.SetDefaultPorts();
+            // The caller is a background task that has just blocked on the connection attempt.
+            var diagnosis = ServerDiagnosis
+                .RunAsync(options.EndPoints[0], options, options.ServiceName, BootClock.Instance)
+                .GetAwaiter().GetResult();
+            throw RedisErrors.OfConnect(exception, options, diagnosis);
+        }
     }
 
     public async ValueTask DisposeAsync()

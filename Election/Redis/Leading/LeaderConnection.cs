@@ -98,23 +98,23 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             using var stream = Secured(socket, server, settings);
             // First, and answered: a server that is full, or wants a password, must not cost the term.
             stream.ReadTimeout = GreetingMilliseconds;
-            Send(stream, settings.Password is not { Length: > 0 } word ? ["PING"] : settings.User is { Length: > 0 } user ? ["AUTH", user, word] : ["AUTH", word]);
+            stream.Write(Resp.Greeting(settings));
             if (Read(stream) is not ['+', ..] and var refusal)
-                return calls.LeaderConnectionTrouble(refusal);
+                return calls.LeaderConnectionError(refusal);
             stream.ReadTimeout = Timeout.Infinite;
             _listens = true;
-            Send(stream, "SUBSCRIBE", RedisKeys.Leads(calls.ChannelPrefix(term.Election), term.Token));
+            stream.Write(Resp.Command("SUBSCRIBE", calls.LeaderChannel(term)));
             while (Read(stream) is { Length: > 0 } said)
             {
                 if (said[0] == '-')
-                    candidacy.CannotReplace(calls.LeaderConnectionTrouble(said));
+                    candidacy.CannotReplace(calls.LeaderConnectionError(said));
             }
 
             return "";
         }
         catch (Exception exception)
         {
-            return calls.LeaderConnectionTrouble(exception.Message);
+            return calls.LeaderConnectionError(exception.Message);
         }
     }
 
@@ -127,9 +127,6 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
         secure.AuthenticateAsClient(settings.SslHost ?? (server as DnsEndPoint)?.Host ?? (server as IPEndPoint)?.Address.ToString() ?? "");
         return secure;
     }
-
-    private static void Send(Stream stream, params string[] words) => stream.Write(Encoding.UTF8.GetBytes(
-        $"*{words.Length}\r\n" + string.Concat(words.Select(w => $"${Encoding.UTF8.GetByteCount(w)}\r\n{w}\r\n"))));
 
     private string Read(Stream stream) => Encoding.UTF8.GetString(_heard, 0, stream.Read(_heard));
 }

@@ -115,7 +115,7 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
             async db =>
             {
                 var before = InfoAsync(db);
-                var mark = db.StringSetAsync(RedisKeys.Confirmed, "1", TimeSpan.FromMinutes(1));
+                var mark = db.ExecuteAsync("SET", RedisKeys.Confirmed, "1", "EX", 60);
                 var waited = db.ExecuteAsync("WAIT", replicas, wait);
                 var after = InfoAsync(db);
                 await Task.WhenAll(before, mark, waited, after);
@@ -126,8 +126,8 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
     }
 
     /// <summary>By a script: a client without <c>allowAdmin</c>, as most are, refuses to send INFO itself.</summary>
-    private static async Task<ReplicationState> InfoAsync(IDatabase db) =>
-        ReplicationState.Parse((string?)await db.ScriptEvaluateAsync("return redis.call('INFO', 'replication')") ?? string.Empty);
+    private static async Task<ReplicationState> InfoAsync(RedisTarget db) => ReplicationState.Parse(
+        (string?)await db.ExecuteAsync("EVAL", "return redis.call('INFO', 'replication')", 0) ?? string.Empty);
 
     private sealed record Found(ReplicationState Before, ReplicationState After);
 

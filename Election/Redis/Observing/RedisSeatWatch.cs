@@ -79,6 +79,9 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
         var answer = await calls.SeatAsync(
             RedisScript.Look, Seat.Election, string.Empty, [], RequestBound.Longest, cancellationToken);
         var state = SeatState.Parse((string[])answer!, before);
+        // A process that only observes learns the lease duration from the store.
+        if (state.Lease > TimeSpan.Zero)
+            calls.DeadConnectionTimeout?.Register(state.Lease);
         var unchanged = state.Kind == SeatKind.Free && before?.Kind == SeatKind.Free && state.Token == before.Token;
         if (_heard.Hear(state, askedAt) && !unchanged)
             _news = true;

@@ -5,7 +5,10 @@
 --   line   sorted set of waiting candidates: highest priority first, then "<node>#<incarnation>" in byte order
 local seat, term, line, fence = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 -- In a cluster there are two channels for each message: see RedisKeys.Routed.
-local prefix, routed = string.match(ARGV[1], '^([^|]*)|?(.*)$')
+-- The client's channelPrefix comes last because it can contain any character.
+local prefix, routed, client_prefix = string.match(ARGV[1], '^([^|]*)|([^|]*)|(.*)$')
+prefix = client_prefix .. prefix
+if routed ~= '' then routed = client_prefix .. routed end
 local me = ARGV[2]
 local HEAD = 8
 
@@ -33,11 +36,18 @@ local function state()
     whole(redis.call('ZCARD', line)), unpack(redis.call('ZRANGE', line, 0, HEAD - 1))}
 end
 
--- Answers with how many heard it.
+-- Redis does not roll back a script that fails, so a refused notification must not raise an error. It counts as
+-- received by no subscriber.
+local function try_publish(channel, message)
+  local receivers = redis.pcall('PUBLISH', channel, message)
+  return type(receivers) == 'number' and receivers or 0
+end
+
+-- Returns the number of subscribers that received the message.
 local function publish(channel, message)
-  local heard = redis.call('PUBLISH', prefix .. channel, message)
-  if routed == '' then return heard end
-  return heard + redis.call('PUBLISH', routed .. channel, message)
+  local receivers = try_publish(prefix .. channel, message)
+  if routed == '' then return receivers end
+  return receivers + try_publish(routed .. channel, message)
 end
 
 local function tell()

@@ -49,6 +49,7 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         [
             candidacy.Priority, SeatState.Milliseconds(candidacy.LeaseDuration), candidacy.HighestToken, string.Join(',', known),
             orphan, candidacy.Address ?? string.Empty, _wasLate ? 0 : calls.ServerClock.At(sentAt, _bound),
+            calls.Garnet.Verified,
         ];
         var answer = (string[])(await calls.SeatAsync(
             RedisScript.Acquire, candidacy.Election, _me, values, _bound, cancellationToken, GiveBack))!;
@@ -56,6 +57,14 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         if (_wasLate)
         {
             // It was answered in time: the server's clock has jumped, or it is another server.
+            _next.Now();
+            return null;
+        }
+
+        if (answer is ["unverified", var runId])
+        {
+            var key = RedisKeys.Probe(candidacy.Election).Prepend(calls.KeyPrefix);
+            await calls.Garnet.VerifyAsync(runId, key, cancellationToken);
             _next.Now();
             return null;
         }

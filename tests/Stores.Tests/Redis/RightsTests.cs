@@ -13,7 +13,7 @@ public sealed class RightsTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task The_rights_that_are_advised_suffice_for_all_that_a_node_does()
     {
-        await using var store = await StoreOfAsync("sufficient", RedisTrouble.Rights);
+        await using var store = await StoreOfAsync("sufficient", RedisErrors.Permissions);
         var id = new CandidateId("node-1", "1");
         var grant = await store.AcquireAsync(new Candidacy("rights", id, Bound) { ReplacesDisconnected = true }, CancellationToken.None).AsTask().WaitAsync(Bound);
         var listens = RedisKeys.Leads("election:0:rights:", grant.Term.Token);
@@ -42,10 +42,11 @@ public sealed class RightsTests(RedisServer server) : RedisTests(server)
     [InlineData("~election:*", "~other:*")]
     public async Task A_user_who_lacks_one_is_told_all_of_them(string right, string instead)
     {
-        await using var store = await StoreOfAsync("poor", RedisTrouble.Rights.Replace(right, instead, StringComparison.Ordinal));
+        var permissions = RedisErrors.Permissions.Replace(right, instead, StringComparison.Ordinal);
+        await using var store = await StoreOfAsync("poor", permissions);
         var trouble = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.AcquireAsync(new Candidacy("rights", new CandidateId("node-1", "1"), Bound), CancellationToken.None).AsTask().WaitAsync(Bound));
-        Assert.EndsWith($"ACL SETUSER <user> {RedisTrouble.Rights}", trouble.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"ACL SETUSER <user> {RedisErrors.Permissions}", trouble.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, trouble.ToString(), StringComparison.Ordinal);
     }
 

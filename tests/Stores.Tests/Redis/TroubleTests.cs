@@ -13,13 +13,13 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_wrong_password()
     {
-        await IsToldAsync($"127.0.0.1:{Server.Port},password={Wrong}{Patient}", "refused the password");
+        await IsToldAsync($"127.0.0.1:{Server.Port},password={Wrong}{Patient}", "refused the password (WRONGPASS");
     }
 
     [Fact]
     public async Task A_missing_password()
     {
-        await IsToldAsync($"127.0.0.1:{Server.Port}{Patient}", "wants a password");
+        await IsToldAsync($"127.0.0.1:{Server.Port}{Patient}", "requires a password (NOAUTH");
     }
 
     [Fact]
@@ -41,10 +41,11 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
         await Wait.UntilAsync(() => Late(stranger).Contains("refused the password", StringComparison.Ordinal), "it is told", () => Late(stranger));
 
         using var connected = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
-        Assert.Contains("did not answer within 300 ms", Late(connected), StringComparison.Ordinal);
+        Assert.Contains("did not respond within 300 ms", Late(connected), StringComparison.Ordinal);
 
-        static string Late(ConnectionMultiplexer connection) => RedisTrouble.Of(
-            connection, ServerLook.Of(connection, TimeProvider.System), new TimeoutException(), TimeSpan.FromMilliseconds(300)).Message;
+        static string Late(ConnectionMultiplexer connection) => RedisErrors.OfRequest(
+            connection, ServerDiagnosis.Of(connection, TimeProvider.System), new TimeoutException(),
+            TimeSpan.FromMilliseconds(300)).Message;
     }
 
     [Fact]
@@ -62,14 +63,14 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
         {
             await stream.WriteAsync("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"u8.ToArray());
         });
-        await IsToldAsync($"127.0.0.1:{web.Port}{Patient}", "is a web server and no Redis", web.Port);
+        await IsToldAsync($"127.0.0.1:{web.Port}{Patient}", "is a web server", web.Port);
     }
 
     [Fact]
     public async Task A_server_that_takes_connections_and_says_nothing()
     {
         await using var mute = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
-        await IsToldAsync($"127.0.0.1:{mute.Port}{Patient}", "does not answer", mute.Port);
+        await IsToldAsync($"127.0.0.1:{mute.Port}{Patient}", "does not respond", mute.Port);
     }
 
     [Fact]
@@ -80,7 +81,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
             stream.Socket.Close(0);
             return Task.CompletedTask;
         });
-        await IsToldAsync($"127.0.0.1:{rude.Port}{Patient}", "closes connections without a word", rude.Port);
+        await IsToldAsync($"127.0.0.1:{rude.Port}{Patient}", "closes connections without a response", rude.Port);
     }
 
     [Fact]
@@ -89,13 +90,13 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
         using var certificate = LoopbackListener.Certificate();
         await using var secure = new LoopbackListener(certificate);
         await IsToldAsync($"127.0.0.1:{secure.Port}{Patient}", "add ssl=true", secure.Port);
-        await IsToldAsync($"127.0.0.1:{secure.Port},ssl=true{Patient}", "certificate", secure.Port);
+        await IsToldAsync($"127.0.0.1:{secure.Port},ssl=true{Patient}", "remote certificate", secure.Port);
     }
 
     [Fact]
     public async Task A_server_that_speaks_no_TLS()
     {
-        await IsToldAsync($"{Server.ConnectionString},ssl=true{Patient}", "speaks no TLS");
+        await IsToldAsync($"{Server.ConnectionString},ssl=true{Patient}", "does not use TLS");
     }
 
     [Fact]
@@ -119,7 +120,8 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
         frozen.Freeze();
         var trouble = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.RenewAsync(grant.Term, lease, Ending).AsTask().WaitAsync(Bound));
-        Assert.Contains($"127.0.0.1:{frozen.Port} did not answer within 300 ms", trouble.Message, StringComparison.Ordinal);
+        var expected = $"127.0.0.1:{frozen.Port} did not respond within 300 ms";
+        Assert.Contains(expected, trouble.Message, StringComparison.Ordinal);
         frozen.Continue();
     }
 

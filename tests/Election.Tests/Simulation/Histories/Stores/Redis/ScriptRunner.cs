@@ -20,7 +20,7 @@ internal sealed class ScriptRunner
     private ScriptRunner()
     {
         // Redis has an older Lua.
-        _lua.DoString("unpack = table.unpack");
+        _lua.DoString("unpack = table.unpack _VERSION = 'Lua 5.1'");
         _lua.NewTable();
         foreach (var name in (string[])["call", "pcall"])
         {

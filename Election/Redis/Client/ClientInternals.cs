@@ -1,0 +1,48 @@
+using System.Runtime.CompilerServices;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>
+/// Reads the two things that the store needs from a multiplexer and that StackExchange.Redis does not expose. Both are
+/// absent if the application wraps the multiplexer, or if a later client version renames the members.
+/// </summary>
+internal static class ClientInternals
+{
+    /// <summary>The options instance that the client reads while it runs; null if it is inaccessible.</summary>
+    public static ConfigurationOptions? LiveOptions(this IConnectionMultiplexer connection) =>
+        Read(connection, static client => RawConfig(client));
+
+    /// <summary>The client's connection to the Sentinels; null unless it connected with a service name.</summary>
+    public static ConnectionMultiplexer? Sentinels(this IConnectionMultiplexer connection) =>
+        Read(connection, static client => SentinelConnection(client));
+
+    /// <summary>A copy of the options. If it has to be parsed from the connection string, it lacks callbacks.</summary>
+    public static ConfigurationOptions CopyOptions(this IConnectionMultiplexer connection)
+    {
+        if (connection.LiveOptions() is { } options)
+            return options.Clone();
+        return string.IsNullOrWhiteSpace(connection.Configuration)
+            ? new ConfigurationOptions()
+            : ConfigurationOptions.Parse(connection.Configuration, ignoreUnknown: true);
+    }
+
+    private static T? Read<T>(IConnectionMultiplexer connection, Func<ConnectionMultiplexer, T?> member)
+        where T : class
+    {
+        try
+        {
+            return connection is ConnectionMultiplexer client ? member(client) : null;
+        }
+        catch (MissingMemberException)
+        {
+            return null;
+        }
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_RawConfig")]
+    private static extern ConfigurationOptions RawConfig(ConnectionMultiplexer client);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "sentinelConnection")]
+    private static extern ref ConnectionMultiplexer? SentinelConnection(ConnectionMultiplexer client);
+}

@@ -1,0 +1,63 @@
+using System.Runtime.CompilerServices;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>Makes the client replace an unresponsive connection after about two lease durations.</summary>
+/// <remarks>
+/// A connection that a firewall has dropped stays open. The client replaces it after four times its
+/// <see cref="ConfigurationOptions.AsyncTimeout"/>, 20 s by default. That timeout also applies to the application's
+/// commands, so it is lowered only while the server is unresponsive, and only if it has its default value.
+/// </remarks>
+internal sealed class DeadConnectionTimeout
+{
+    private const int ShortestMilliseconds = 1000;
+
+    private static readonly int DefaultMilliseconds = new ConfigurationOptions().AsyncTimeout;
+    private static readonly ConditionalWeakTable<ConfigurationOptions, DeadConnectionTimeout> Shared = [];
+
+    private readonly Lock _gate = new();
+    private readonly ConfigurationOptions _options;
+    private int _milliseconds = DefaultMilliseconds;
+    private bool _isLowered;
+
+    /// <summary>One bit for each <see cref="ConnectionType"/> whose last request timed out.</summary>
+    private volatile int _unresponsive;
+
+    private DeadConnectionTimeout(ConfigurationOptions options) => _options = options;
+
+    /// <summary>The instance for a client's options; null if they are inaccessible.</summary>
+    public static DeadConnectionTimeout? Of(IConnectionMultiplexer connection) =>
+        connection.LiveOptions() is { } options ? Shared.GetValue(options, static o => new(o)) : null;
+
+    /// <summary>Registers the lease duration of an election. The shortest one determines the timeout.</summary>
+    public void Register(TimeSpan leaseDuration)
+    {
+        lock (_gate)
+            _milliseconds = (int)Math.Clamp(leaseDuration.TotalMilliseconds / 2, ShortestMilliseconds, _milliseconds);
+    }
+
+    /// <summary>Lowers the timeout after a request timed out.</summary>
+    public void Lower(ConnectionType connection)
+    {
+        lock (_gate)
+        {
+            _unresponsive |= 1 << (int)connection;
+            if (_milliseconds < DefaultMilliseconds && _options.AsyncTimeout == DefaultMilliseconds)
+                (_options.AsyncTimeout, _isLowered) = (_milliseconds, true);
+        }
+    }
+
+    /// <summary>Restores the timeout, unless the client's other connection is still unresponsive.</summary>
+    public void Restore(ConnectionType connection)
+    {
+        if (_unresponsive == 0)
+            return;
+        lock (_gate)
+        {
+            _unresponsive &= ~(1 << (int)connection);
+            if (_unresponsive == 0 && _isLowered)
+                (_options.AsyncTimeout, _isLowered) = (DefaultMilliseconds, false);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+namespace AspireElection.Stores.Redis;
+
+/// <summary>The meaning of the server's error responses, and how to fix each.</summary>
+internal static class ErrorResponses
+{
+    private static readonly (string[] Markers, string Problem, string Advice)[] Known =
+    [
+        (["READONLY"], "is a read-only replica", "connect to its primary, or promote it"),
+        (["NOAUTH"], "requires a password", "set it in the connection string"),
+        (["WRONGPASS", "invalid password"], "refused the password",
+            "correct the user and password in the connection string"),
+        (["without any password configured", "but no password is set"], "has no password",
+            "remove it from the connection string"),
+        // Inside a script, each Redis version words a denied command differently.
+        (["NOPERM", "ACL failure", "can't run this command", "can't access at least one of the keys"],
+            "denied a command to this user",
+            "grant these permissions, with your key and channel prefixes if you use any: "
+            + $"ACL SETUSER <user> {RedisErrors.Permissions}"),
+        (["Lua scripting support disabled"], "is a Garnet server without Lua",
+            $"start it with {RedisErrors.GarnetFlags}"),
+        (["No such master"], "is a Sentinel that does not monitor this service",
+            "correct serviceName in the connection string"),
+        (["unknown command 'SENTINEL'", "unknown command `SENTINEL`"], "is not a Sentinel",
+            "remove serviceName from the connection string, or use the addresses of the Sentinels"),
+        (["max number of clients"], "has reached its connection limit", "raise maxclients, or close other connections"),
+        (["DENIED"], "refuses remote clients in protected mode", "configure a password on the server"),
+        (["OOM"], "is out of memory", "raise maxmemory, or let it evict other keys"),
+        (["LOADING"], "is still loading its data", "retrying"),
+        (["MISCONF"], "refuses writes because it cannot save to disk", "check its log"),
+        (["NOREPLICAS"], "has fewer replicas than min-replicas-to-write", "start or reconnect the replicas"),
+        (["MASTERDOWN"], "has lost its primary", "start the primary, or promote a replica"),
+        (["CLUSTERDOWN"], "has lost part of its cluster", "start the missing servers"),
+        (["BUSY"], "is blocked by a long-running script", "stop the script with SCRIPT KILL"),
+        (["WRONGTYPE"], "holds other data under the keys election:*", "use another election name or database"),
+    ];
+
+    public static (string Problem, string Advice) Explain(string response)
+    {
+        // In the error of a script, the code of the cause can be any word of the line.
+        var words = " " + response.Replace('-', ' ').Replace('(', ' ');
+        foreach (var (markers, problem, advice) in Known)
+        {
+            if (Array.Exists(markers, marker => words.Contains(" " + marker, StringComparison.Ordinal)))
+                return (problem, advice);
+        }
+
+        return ("returned an error", "check its log, and that it is compatible with Redis 5 or later");
+    }
+}

@@ -1,0 +1,158 @@
+using System.Globalization;
+using System.Net;
+using System.Security.Authentication;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>
+/// Builds one-line error messages that name the server, quote its response without secrets, and say what to do.
+/// </summary>
+internal static class RedisErrors
+{
+    public const string GarnetFlags = "--lua --lua-transaction-mode";
+
+    public const string IsSentinel =
+        "is a Sentinel; add serviceName with the name of the monitored primary to the connection string";
+
+    /// <summary>The permissions that the store needs, in the syntax of <c>ACL SETUSER</c>.</summary>
+    public const string Permissions =
+        "~election:* &election:* +@connection +eval +evalsha +subscribe +unsubscribe +publish +info +get +set +del "
+        + "+pttl +pexpire +hget +hset +hmget +hsetnx +hincrby +hdel +hlen +hgetall +zadd +zrem +zrange +zrank +zcard "
+        + "+time +rpush +ltrim +lrange +wait +exists +pubsub";
+
+    private const int LongestQuote = 300;
+
+    public static bool IsClientError(Exception exception) =>
+        exception is RedisException or RedisCommandException or TimeoutException or ObjectDisposedException;
+
+    public static StoreUnavailableException Unavailable(
+        IConnectionMultiplexer connection, string problem, Exception? exception = null) =>
+        new($"redis {Servers(connection)} {problem}", exception);
+
+    /// <summary>The error for a request that failed or did not complete within <paramref name="bound"/>.</summary>
+    public static StoreUnavailableException OfRequest(
+        IConnectionMultiplexer connection, ServerDiagnosis diagnosis, Exception exception, TimeSpan bound) =>
+        Unavailable(connection, Describe(connection, diagnosis, exception, bound), exception);
+
+    /// <summary>The error for a client that could not be created.</summary>
+    /// <param name="exception">What the client threw.</param>
+    /// <param name="options">The client's options, if they are known.</param>
+    /// <param name="diagnosis">The result of <see cref="ServerDiagnosis.RunAsync"/>, if any.</param>
+    public static StoreUnavailableException OfConnect(
+        RedisConnectionException exception, ConfigurationOptions? options = null, string? diagnosis = null)
+    {
+        var servers = options is null ? "" : string.Join(", ", options.EndPoints.Select(Name)) + " ";
+        var problem = Rejection(exception, options) ?? diagnosis ?? Unreachable(exception, options);
+        return new($"redis {servers}{problem}", exception);
+    }
+
+    /// <summary>Explains why a leader has no dedicated connection.</summary>
+    /// <param name="connection">The client.</param>
+    /// <param name="found">An error response, starting with a minus sign, or the message of an exception.</param>
+    public static string OfLeaderConnection(IConnectionMultiplexer connection, string found)
+    {
+        var options = connection.CopyOptions();
+        var problem = found is ['-', ..]
+            ? Refused(found[1..], options)
+            : $"did not accept the leader's dedicated connection ({Quote(found, options)}); "
+                + "check maxclients, and that the connection string alone is sufficient to connect";
+        return $"redis {Servers(connection)} {problem}";
+    }
+
+    /// <summary>Describes an error response of the server.</summary>
+    public static string Refused(string response, ConfigurationOptions? options)
+    {
+        var (problem, advice) = ErrorResponses.Explain(response);
+        return $"{problem} ({Quote(response, options)}); {advice}";
+    }
+
+    public static string TlsFailed(AuthenticationException exception, ConfigurationOptions? options) =>
+        $"failed the TLS handshake ({Quote(exception.Message, options)}); check that this host trusts the issuer of "
+        + "the server's certificate, and that the certificate matches the host name or sslHost";
+
+    /// <summary>Makes a message of the server or the client safe to log.</summary>
+    public static string Quote(string message, ConfigurationOptions? options)
+    {
+        // The response to an unknown command repeats its arguments, which can be a password or a ledger value.
+        var text = message.Split(", with args beginning with")[0].Trim();
+        if (options?.Password is { Length: > 0 } password)
+            text = text.Replace(password, "***", StringComparison.Ordinal);
+        return ForeignText.Line(text, LongestQuote);
+    }
+
+    public static string Name(EndPoint server) => server switch
+    {
+        DnsEndPoint name => $"{name.Host}:{name.Port}",
+        _ => server.ToString() ?? "?",
+    };
+
+    private static string Describe(
+        IConnectionMultiplexer connection, ServerDiagnosis diagnosis, Exception exception, TimeSpan bound)
+    {
+        if (exception is ObjectDisposedException)
+            return "is unavailable because its client was disposed; stop the election before disposing the client";
+        if (Array.Exists(connection.GetServers(), static s => s.ServerType == ServerType.Sentinel))
+            return IsSentinel;
+        var options = connection.CopyOptions();
+        // A disconnected client queues requests, so they time out instead of failing.
+        if (exception is RedisConnectionException || (exception is TimeoutException && !connection.IsConnected))
+            return Rejection(exception, options) ?? diagnosis.Latest() ?? Unreachable(exception, options);
+        var limit = exception is RedisTimeoutException
+            ? "the client's asyncTimeout"
+            : string.Create(CultureInfo.InvariantCulture, $"{bound.TotalMilliseconds:0} ms");
+        return exception switch
+        {
+            RedisServerException => Refused(exception.Message, options),
+            TimeoutException => $"did not respond within {limit}; check whether it is overloaded, stopped or cut off",
+            _ => $"cannot be used ({Quote(exception.Message, options)}); check the client's configuration",
+        };
+    }
+
+    /// <summary>Describes a connection that failed in the TLS handshake or at authentication; otherwise null.</summary>
+    private static string? Rejection(Exception exception, ConfigurationOptions? options)
+    {
+        if (Causes(exception).OfType<AuthenticationException>().FirstOrDefault() is { } tls)
+            return TlsFailed(tls, options);
+        // The client can keep the NOAUTH of a later command instead of the response to a wrong password.
+        return Causes(exception).OfType<RedisServerException>().FirstOrDefault() is { } refusal
+            && (options is { Password: null or "" } || !refusal.Message.Contains("NOAUTH", StringComparison.Ordinal))
+            ? Refused(refusal.Message, options)
+            : null;
+    }
+
+    private static string Unreachable(Exception exception, ConfigurationOptions? options)
+    {
+        if (exception.Message.StartsWith("Sentinel:", StringComparison.Ordinal))
+        {
+            return $"has no primary that Sentinel can name ({Quote(exception.Message, options)}); check that "
+                + "serviceName is the name of a monitored primary, and the addresses and password of the Sentinels";
+        }
+
+        var failure = Causes(exception).OfType<RedisConnectionException>()
+            .LastOrDefault(e => e.FailureType != ConnectionFailureType.UnableToResolvePhysicalConnection)?.FailureType;
+        return failure == ConnectionFailureType.AuthenticationFailure
+            ? $"refused the password ({Quote(Causes(exception).Last().Message, options)}); "
+                + "set the correct user and password in the connection string"
+            : $"is not reachable ({failure ?? ConnectionFailureType.UnableToConnect}); "
+                + "check that it is running, and the address, ssl and serviceName in the connection string";
+    }
+
+    private static IEnumerable<Exception> Causes(Exception exception)
+    {
+        for (var cause = exception; cause is not null; cause = cause.InnerException)
+            yield return cause;
+    }
+
+    private static string Servers(IConnectionMultiplexer connection)
+    {
+        try
+        {
+            return string.Join(", ", connection.GetEndPoints(true).Select(Name));
+        }
+        catch (ObjectDisposedException)
+        {
+            return "(disposed)";
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using System.Text;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>Encodes commands for the connections that the store opens without the client.</summary>
+internal static class Resp
+{
+    public static byte[] Command(params string[] words) => Encoding.UTF8.GetBytes(
+        $"*{words.Length}\r\n" + string.Concat(words.Select(w => $"${Encoding.UTF8.GetByteCount(w)}\r\n{w}\r\n")));
+
+    /// <summary>The first command of a connection: AUTH if the options have a password, otherwise PING.</summary>
+    public static byte[] Greeting(ConfigurationOptions options) => options switch
+    {
+        { User: { Length: > 0 } user, Password: { Length: > 0 } password } => Command("AUTH", user, password),
+        { Password: { Length: > 0 } password } => Command("AUTH", password),
+        _ => Command("PING"),
+    };
+}

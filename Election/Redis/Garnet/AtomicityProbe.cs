@@ -1,0 +1,82 @@
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>Tests whether a server isolates a running script from other connections.</summary>
+/// <remarks>
+/// Garnet does not report <c>--lua-transaction-mode</c> in INFO or CONFIG GET. One connection runs a script that sets
+/// a key, waits and deletes the key, while another connection reads the key. The probe opens dedicated connections, so
+/// that the script does not delay the application's commands.
+/// </remarks>
+internal static class AtomicityProbe
+{
+    /// <summary>A stalled server thread can make one read miss the key, so one pass is not sufficient.</summary>
+    private const int RequiredPasses = 3;
+
+    private const string ReadTime = "local time = redis.call('TIME') return time[1] * 1000000 + time[2]";
+
+    private static readonly TimeSpan ShortestHold = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LongestHold = TimeSpan.FromMilliseconds(1600);
+
+    private enum Outcome
+    {
+        Isolated,
+        Visible,
+        Inconclusive,
+    }
+
+    /// <summary>Returns whether scripts are atomic.</summary>
+    /// <exception cref="StoreUnavailableException">The probe failed or was inconclusive.</exception>
+    public static async Task<bool> RunAsync(IConnectionMultiplexer connection, RedisKey key, TimeProvider clock)
+    {
+        var options = connection.CopyOptions();
+        options.AsyncTimeout = (int)RequestBound.Longest.TotalMilliseconds;
+        try
+        {
+            await using var writer = await ConnectionMultiplexer.ConnectAsync(options);
+            await using var reader = await ConnectionMultiplexer.ConnectAsync(options);
+            var (hold, passes) = (ShortestHold, 0);
+            while (hold <= LongestHold)
+            {
+                var unique = key.Append(Guid.NewGuid().ToString("N"));
+                var outcome = await RunOnceAsync(writer.GetDatabase(), reader.GetDatabase(), unique, hold, clock);
+                if (outcome == Outcome.Visible)
+                    return false;
+                if (outcome == Outcome.Inconclusive)
+                    hold *= 2;
+                else if (++passes == RequiredPasses)
+                    return true;
+            }
+        }
+        catch (Exception exception) when (RedisErrors.IsClientError(exception))
+        {
+            throw Unverified(connection, RedisErrors.Quote(exception.Message, options), exception);
+        }
+
+        throw Unverified(connection, "it did not serve a second connection in time", null);
+    }
+
+    private static async Task<Outcome> RunOnceAsync(
+        IDatabase writer, IDatabase reader, RedisKey key, TimeSpan hold, TimeProvider clock)
+    {
+        var microseconds = (long)hold.TotalMicroseconds;
+        var holding = writer.EvaluateAsync(RedisScript.HoldKey, [key], [microseconds]);
+        await Task.Delay(hold / 5, clock);
+        // The second key only routes the request to the same server of a cluster.
+        var time = reader.ExecuteAsync("EVAL", ReadTime, 1, key.Append(":time"));
+        var value = reader.StringGetAsync(key);
+        await Task.WhenAll(holding, time, value);
+        if (!(await value).IsNull)
+            return Outcome.Visible;
+        // A missing key proves isolation only if the read arrived while the script was running.
+        var readAfter = (long)await time - (long)await holding;
+        return readAfter > 0 && readAfter < microseconds / 2 ? Outcome.Isolated : Outcome.Inconclusive;
+    }
+
+    private static StoreUnavailableException Unverified(
+        IConnectionMultiplexer connection, string reason, Exception? exception) => RedisErrors.Unavailable(
+            connection,
+            $"is a Garnet server, and the check that it runs with {RedisErrors.GarnetFlags} failed ({reason}); "
+            + "the check needs two additional connections",
+            exception);
+}

@@ -1,0 +1,63 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>Runs requests on the primary that Sentinel currently names.</summary>
+/// <remarks>
+/// After a planned failover the old primary accepts writes for about ten more seconds, and the client keeps using it.
+/// The Sentinels are therefore queried before each request, to select the server, and again after it. If they still
+/// name that server and report no promotion, the request ran before any replica was promoted.
+/// </remarks>
+internal sealed class SentinelPrimary
+{
+    private static readonly ConditionalWeakTable<IConnectionMultiplexer, SentinelPrimary> Shared = [];
+
+    private readonly IConnectionMultiplexer _connection;
+    private readonly SentinelPoll _poll;
+    private volatile EndPoint? _last;
+
+    private SentinelPrimary(IConnectionMultiplexer connection, SentinelPoll poll) =>
+        (_connection, _poll) = (connection, poll);
+
+    /// <summary>The primary that the Sentinels named last; null before the first response.</summary>
+    public EndPoint? Last => _last;
+
+    /// <summary>The instance that all stores of a client share; null if the client does not use Sentinel.</summary>
+    public static SentinelPrimary? Of(IConnectionMultiplexer connection, TimeProvider clock) =>
+        connection.Sentinels() is { } sentinels && connection.CopyOptions().ServiceName is { } service
+            ? Shared.GetValue(connection, c => new(c, new SentinelPoll(sentinels, service, clock)))
+            : null;
+
+    /// <exception cref="StoreUnavailableException">A failover is in progress. The request may have run.</exception>
+    public async Task<T> RunAsync<T>(Func<RedisTarget, Task<T>> request, string keyPrefix)
+    {
+        var primary = await ResolveAsync();
+        var server = primary is null ? null : Find(primary) ?? throw Unavailable(
+            $"was replaced by {RedisErrors.Name(primary)}, to which the client has not connected yet");
+        var result = await request(new RedisTarget(_connection.GetDatabase(), keyPrefix, server));
+        return Equals(await ResolveAsync(), primary)
+            ? result
+            : throw Unavailable("was replaced in a Sentinel failover during the request");
+    }
+
+    private async Task<EndPoint?> ResolveAsync()
+    {
+        var reports = await _poll.NextAsync();
+        // An outage of the Sentinels alone must not end the election.
+        if (reports.Length == 0)
+            return _last;
+        var epoch = reports.Max(r => r.Epoch);
+        var newest = Array.FindAll(reports, r => r.Epoch == epoch);
+        if (Array.Exists(newest, r => r.IsPromoting))
+            throw Unavailable("is being replaced in a Sentinel failover");
+        // Sentinels with the same epoch can name one server differently, by host name or by address.
+        return _last = (Array.Find(newest, r => Find(r.Primary) is not null) ?? newest[0]).Primary;
+    }
+
+    private IServer? Find(EndPoint address) => Array.Find(_connection.GetServers(), s => s.EndPoint.Equals(address));
+
+    private StoreUnavailableException Unavailable(string problem) =>
+        RedisErrors.Unavailable(_connection, $"{problem}; retrying");
+}

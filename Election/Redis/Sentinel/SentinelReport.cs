@@ -1,0 +1,47 @@
+using System.Globalization;
+using System.Net;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>What one Sentinel reports about a monitored primary.</summary>
+/// <param name="Primary">The address of the primary.</param>
+/// <param name="Epoch">The configuration epoch, which every failover increases.</param>
+/// <param name="IsPromoting">Whether a replica may already be promoted, although the address is the old one.</param>
+internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromoting)
+{
+    /// <summary>Queries a Sentinel. Returns null if it does not know the service or the query fails.</summary>
+    public static async Task<SentinelReport?> QueryAsync(IServer sentinel, string service)
+    {
+        try
+        {
+            // The state is read first, so that the address is at least as new as the epoch.
+            var reading = ReadStateAsync(sentinel, service);
+            if (await sentinel.SentinelGetMasterAddressByNameAsync(service) is not { } primary)
+                return null;
+            var state = await reading;
+            var step = state.GetValueOrDefault("failover-state");
+            return new SentinelReport(
+                primary,
+                long.Parse(state.GetValueOrDefault("config-epoch", "0"), CultureInfo.InvariantCulture),
+                step is "select_slave" or "send_slaveof_noone" or "wait_promotion");
+        }
+        catch (Exception exception) when (RedisErrors.IsClientError(exception))
+        {
+            return null;
+        }
+    }
+
+    private static async Task<Dictionary<string, string>> ReadStateAsync(IServer sentinel, string service)
+    {
+        try
+        {
+            return new(await sentinel.SentinelMasterAsync(service));
+        }
+        catch (Exception exception) when (RedisErrors.IsClientError(exception))
+        {
+            // An ACL may deny SENTINEL MASTER. The address alone still moves all nodes to the new primary.
+            return [];
+        }
+    }
+}
