@@ -4,6 +4,7 @@
 # where they miss something. AppHost/Servers/ServerExecutable.cs looks in the same places, and for the browser
 # tests/Dashboard.Tests/Browsing/Chromium.cs.
 #   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [kube-apiserver] [kubectl] [docker-compose] [wine]
+#                  [valkey-server] [garnet-server]
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -25,6 +26,7 @@ is_there() {
         postgres) installed_postgres ;;
         etcd) command -v etcd > /dev/null && command -v etcdctl > /dev/null ;;
         pgbouncer | kube-apiserver | kubectl | docker-compose) command -v "$1" > /dev/null ;;
+        valkey-server | garnet-server) command -v "$1" > /dev/null ;;
         wine) command -v wine > /dev/null && command -v wineserver > /dev/null ;;
         chromium) command -v chromium > /dev/null || command -v chromium-browser > /dev/null || command -v google-chrome > /dev/null ;;
     esac
@@ -189,23 +191,41 @@ FONTS
     "$tree/bin/chromium" --no-sandbox --version | indent
 }
 
-# from_conda_forge PROGRAM PACKAGE: for Go programs that Debian lacks or ships in an old version. Each is a single executable.
+# from_conda_forge PROGRAM PACKAGE [LIBRARY...]: for programs that Debian lacks or ships in an old version.
+# Each is a single executable, which finds the named libraries of its dependencies in ../lib.
 from_conda_forge() {
-    local program=$1 package=$2 conda work
+    local program=$1 package=$2 conda work library
+    local options=(--yes --quiet --override-channels --channel conda-forge)
+    shift 2
+    [ $# -gt 0 ] || options+=(--no-deps)
     if ! conda=$(command -v micromamba || command -v mamba || command -v conda); then
         complain "put $program on PATH, or install micromamba so that it can be fetched from conda-forge"
         return 1
     fi
     step "$program is not installed: fetching $package from conda-forge into the cache"
     work=$(mktemp -d "$cache/unpack.XXXXXX") || return 1
-    if ! "$conda" create --yes --quiet --no-deps --prefix "$work/environment" --override-channels --channel conda-forge "$package" < /dev/null; then
+    if ! "$conda" create "${options[@]}" --prefix "$work/environment" "$package" < /dev/null; then
         rm -rf "$work"
         complain "$package could not be fetched from conda-forge: check the network, or put $program on PATH"
         return 1
     fi
     install -D "$work/environment/bin/$program" "$cache/servers/$program/bin/$program" || return 1
+    for library in "$@"; do
+        install -D -t "$cache/servers/$program/lib" "$work/environment/lib/$library".so.* || return 1
+    done
     echo "$package" > "$cache/servers/$program/unpacked"
     rm -rf "$work"
+}
+
+install_garnet() {
+    local tree=$cache/servers/garnet-server
+    step 'garnet-server is not installed: fetching the .NET tool into the cache'
+    rm -rf "$tree"
+    if ! dotnet tool install garnet-server --version 2.2.13 --tool-path "$tree/bin" < /dev/null | indent; then
+        complain 'the .NET tool garnet-server could not be installed: check the network, or put it on PATH'
+        return 1
+    fi
+    echo garnet-server > "$tree/unpacked"
 }
 
 # Wine finds its loader, server and data by absolute paths and has about a hundred dependencies, so it is installed, not unpacked.
@@ -226,6 +246,8 @@ set_up() {
         kube-apiserver) from_conda_forge "$server" kubernetes-server; return ;;
         kubectl) from_conda_forge "$server" kubernetes-client; return ;;
         docker-compose) from_conda_forge "$server" docker-compose; return ;;
+        valkey-server) from_conda_forge "$server" valkey-server libssl libcrypto; return ;;
+        garnet-server) install_garnet; return ;;
         redis) get=redis-server ;;
         etcd) get='etcd-server etcd-client' ;;
         postgres) get=postgresql ;;

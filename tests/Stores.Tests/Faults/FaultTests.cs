@@ -39,6 +39,16 @@ public sealed class FaultsOnConnectedRedis(StoreCluster cluster) : FaultTests(Gr
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
+/// <remarks>Sentinel needs over ten seconds to reconfigure the old primary, too long for the second tier.</remarks>
+[FullTier]
+public sealed class FaultsOnSentinel(StoreCluster cluster) : FaultTests(Ground.Sentinel, cluster)
+{
+    public static TheoryData<string> Faults => On(Ground.Sentinel, RedisFaults.All);
+
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
+}
+
 public sealed class FaultsOnPostgres(StoreCluster cluster) : FaultTests("postgres", cluster)
 {
     public static TheoryData<string> Faults => On("postgres", FaultTable.All);

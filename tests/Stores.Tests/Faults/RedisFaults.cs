@@ -11,7 +11,24 @@ internal static class RedisFaults
         new("Redis wiped", ["redis"], (_, lease) => Bounds.OneLease(lease), WipedAsync) { Wipes = true },
         new("Redis restarted empty", ["redis"], (_, lease) => Bounds.ServerBack(lease), RestartedEmptyAsync) { Wipes = true },
         new("Redis made a replica and a primary again", ["redis"], (_, lease) => Bounds.ServerBack(lease), ReplicaAsync),
+        new("planned Sentinel failover", [Ground.Sentinel], (_, lease) => Bounds.ServerBack(lease), FailoverAsync),
     ];
+
+    /// <summary>One node starts while both servers accept writes, so its client uses the new primary.</summary>
+    private static async Task FailoverAsync(Strike strike)
+    {
+        var redis = ((SentinelGround)strike.Cluster.Ground).Deployment;
+        var restarted = strike.Followers[0];
+        restarted.Process.Kill();
+        await restarted.Process.EndAsync();
+        await strike.RandomPhaseAsync();
+        await redis.FailOverAsync();
+        var promoted = RunClock.Now;
+        await restarted.StartAsync();
+        await strike.SomebodyAsync(promoted);
+        // The recorder checks for two leaders until Sentinel has made the old primary a replica.
+        await redis.UntilReplicatingAsync();
+    }
 
     private static async Task WipedAsync(Strike strike)
     {

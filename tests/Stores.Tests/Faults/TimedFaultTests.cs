@@ -8,7 +8,7 @@ public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreC
 {
     public static TheoryData<string, string> Faults =>
     [
-        .. from store in Fault.Everywhere.Append(Ground.Connected)
+        .. from store in Fault.Everywhere.Append(Ground.Connected).Append(Ground.Sentinel)
            from fault in FaultTable.All
            where fault.Stores.Contains(store == Ground.Connected ? "redis" : store)
            select (store, fault.Name),

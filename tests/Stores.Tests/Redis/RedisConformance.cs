@@ -1,45 +1,42 @@
-using AspireElection.Conformance;
-using AspireElection.Stores.Redis;
 using AspireElection.Stores.Tests.Servers;
-using AspireElection.Timing;
-using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>The conformance suite on a server of its own, which it wipes.</summary>
-public sealed class RedisConformance(RedisServer server)
-    : StoreConformance<RedisStore>, IClassFixture<RedisServer>
+public sealed class RedisConformance(RedisServer server) : RedisStoreConformance, IClassFixture<RedisServer>
 {
-    private readonly List<IConnectionMultiplexer> _connections = [];
-    private IConnectionMultiplexer? _admin;
+    protected override string ConnectionString => server.ConnectionString;
+}
 
-    protected override Func<Task>? Wipe => WipeAsync;
+[FullTier]
+public sealed class ValkeyConformance(ValkeyServer server) : RedisStoreConformance, IClassFixture<ValkeyServer>
+{
+    protected override string ConnectionString => server.Address;
+}
+
+[FullTier]
+public sealed class GarnetConformance(GarnetServer server) : RedisStoreConformance, IClassFixture<GarnetServer>
+{
+    protected override string ConnectionString => server.Address;
+}
+
+/// <summary>With Sentinel the store sends its commands to a specific server, which is a separate code path.</summary>
+[FullTier]
+public sealed class SentinelConformance : RedisStoreConformance
+{
+    private SentinelDeployment? _deployment;
+
+    protected override string ConnectionString => _deployment!.ConnectionString;
+
+    public override async ValueTask InitializeAsync()
+    {
+        await (_deployment = new SentinelDeployment()).StartAsync();
+        await base.InitializeAsync();
+    }
 
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        foreach (var connection in _connections)
-            connection.Dispose();
-    }
-
-    /// <summary>A connection of its own for each store, as each process has.</summary>
-    protected override async Task<RedisStore> CreateStoreAsync() => new(await ConnectAsync(server.ConnectionString), BootClock.Instance);
-
-    protected override async Task<int> CountWaitingAsync(string election) =>
-        (int)await (await AdminAsync()).SortedSetLengthAsync($"election:{{{election}}}:line");
-
-    private async Task WipeAsync() => await (await AdminAsync()).ExecuteAsync("FLUSHALL");
-
-    private async Task<IDatabase> AdminAsync()
-    {
-        _admin ??= await ConnectAsync(server.AdminConnectionString);
-        return _admin.GetDatabase();
-    }
-
-    private async Task<IConnectionMultiplexer> ConnectAsync(string connectionString)
-    {
-        var connection = await ConnectionMultiplexer.ConnectAsync(connectionString);
-        _connections.Add(connection);
-        return connection;
+        if (_deployment is not null)
+            await _deployment.DisposeAsync();
     }
 }

@@ -10,6 +10,9 @@ internal abstract class Ground : IAsyncDisposable
     /// <summary>Redis, where a leader ends with its connection.</summary>
     public const string Connected = "redis, leaders end with their connection";
 
+    /// <summary>A Redis primary and a replica that Sentinel monitors.</summary>
+    public const string Sentinel = "redis with Sentinel";
+
     /// <summary>Redis, PostgreSQL, etcd, Kubernetes, file or quorum, as <c>--store</c> calls it.</summary>
     public abstract string Store { get; }
 
@@ -28,6 +31,7 @@ internal abstract class Ground : IAsyncDisposable
     {
         "redis" => new RedisGround(),
         Connected => new RedisGround(endsWithConnection: true),
+        Sentinel => new SentinelGround(),
         "postgres" => new PostgresGround(),
         "etcd" => new EtcdGround(),
         "kubernetes" => new KubernetesGround(),

@@ -1,0 +1,57 @@
+using AspireElection.Stores.Tests.Servers;
+
+namespace AspireElection.Stores.Tests.Redis;
+
+/// <summary>Valkey and Garnet. The third tier runs the whole conformance suite on both.</summary>
+public sealed class CompatibleServerTests : RespServerTests
+{
+    [Fact]
+    public async Task Valkey_elects_one_leader_and_hands_over() =>
+        await ElectAndHandOverAsync(await StartAsync(new ValkeyServer()));
+
+    [Fact]
+    public async Task Garnet_elects_with_atomic_scripts_and_is_refused_after_a_restart_without_them()
+    {
+        var garnet = await StartAsync(new GarnetServer());
+        var store = await ElectAndHandOverAsync(garnet);
+
+        await garnet.DisposeAsync();
+        garnet.Flags = "--lua";
+        await garnet.StartAsync();
+
+        const string Reason = "does not run scripts atomically";
+        await Until(async () => (await RefusalAsync(store)).Contains(Reason, StringComparison.Ordinal), Reason);
+        Assert.EndsWith(GarnetServer.Atomic, await RefusalAsync(store), StringComparison.Ordinal);
+        Assert.StartsWith(":0", await garnet.SendAsync($"EXISTS {Key("seat")}"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Garnet_without_Lua_is_refused_with_the_flags_that_it_needs()
+    {
+        var garnet = await StartAsync(new GarnetServer { Flags = "" });
+
+        var error = await RefusalAsync(await StoreAsync(garnet.Address));
+
+        Assert.Contains("Lua scripting support disabled", error, StringComparison.Ordinal);
+        Assert.EndsWith(GarnetServer.Atomic, error, StringComparison.Ordinal);
+    }
+
+    private async Task<string> RefusalAsync(IElectionStore store) =>
+        (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-3")))).Message;
+
+    private async Task<IElectionStore> ElectAndHandOverAsync(RespServer server)
+    {
+        var store = await StoreAsync(server.Address);
+        var first = await Acquire(store, Stand("node-1"));
+        var waiting = Campaign(await StoreAsync(server.Address), Stand("node-2"));
+        await UntilQueuedAsync(server);
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(first.Term, LongLease, Ending));
+        Assert.False(waiting.IsCompleted);
+
+        await store.ReleaseAsync(first.Term, Ending);
+
+        Assert.True((await waiting.WaitAsync(Bound)).Term.Token > first.Term.Token);
+        await Assert.ThrowsAsync<StaleTermException>(() => store.WriteAsync(first.Term, "k", "v", Ending).AsTask());
+        return store;
+    }
+}

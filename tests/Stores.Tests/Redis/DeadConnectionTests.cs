@@ -1,0 +1,52 @@
+using AspireElection.Faults.Harness;
+using AspireElection.Stores.Tests.Servers;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Tests.Redis;
+
+/// <summary>Connections of the application's client that stay open and deliver nothing.</summary>
+public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
+{
+    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
+
+    [Theory]
+    [InlineData("", 1000, 5000)]
+    [InlineData(",asyncTimeout=7000", 7000, 7000)]
+    public async Task Only_a_default_timeout_is_lowered_and_only_while_the_server_is_unresponsive(
+        string setting, int unresponsive, int afterwards)
+    {
+        var proxy = Keep(new TcpProxy(Server.Port));
+        var options = ConfigurationOptions.Parse($"127.0.0.1:{proxy.Port},password={Server.Password}{setting}");
+        await using var connection = await ConnectionMultiplexer.ConnectAsync(options);
+        var store = Store(connection);
+        var term = (await AcquireOnceBack(store, () => Stand("node-1", Lease))).Term;
+
+        proxy.BlackHole();
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.RenewAsync(term, Lease, Ending).AsTask());
+        Assert.Equal(unresponsive, options.AsyncTimeout);
+
+        proxy.Heal();
+        await Until(async () => await TryRenewAsync(store, term) is not null, "the server responds");
+        Assert.Equal(afterwards, options.AsyncTimeout);
+    }
+
+    /// <summary>With the default timeout, the client replaces each of its two connections after 20 s.</summary>
+    [Fact, FullTier]
+    public async Task A_node_leads_again_long_before_the_default_timeout_replaces_its_connections()
+    {
+        var proxy = Keep(new TcpProxy(Server.Port));
+        var store = await StoreAsync($"127.0.0.1:{proxy.Port},password={Server.Password}");
+        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = Lease };
+        await using var candidate = new Candidate(Election, store, options);
+        var first = await candidate.UntilLeadingAsync().WaitAsync(Bound);
+        var started = Clock.GetTimestamp();
+
+        proxy.LeaveNodeHalfOpen();
+
+        await Until(() => first.EndedBecause is not null, "the leader steps down");
+        await candidate.UntilLeadingAsync().WaitAsync(Bound * 3);
+        var elapsed = Clock.GetElapsedTime(started);
+        TestContext.Current.TestOutputHelper?.WriteLine($"Led again after {elapsed.TotalSeconds:0.0} s");
+        Assert.InRange(elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(15));
+    }
+}

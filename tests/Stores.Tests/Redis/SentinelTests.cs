@@ -1,0 +1,86 @@
+using AspireElection.Faults.Harness;
+using AspireElection.Stores.Tests.Servers;
+
+namespace AspireElection.Stores.Tests.Redis;
+
+/// <summary>Planned Sentinel failovers, in which the old primary accepts writes for about ten more seconds.</summary>
+public sealed class SentinelTests : RespServerTests
+{
+    [Theory]
+    [InlineData("", "")]
+    [InlineData(",channelPrefix=app:", "shop:")]
+    public async Task A_leader_renews_and_writes_on_the_new_primary_after_a_failover(string options, string keyPrefix)
+    {
+        var redis = await DeployAsync();
+        var store = await StoreAsync(redis.ConnectionString + options, keyPrefix);
+        var term = (await Acquire(store, Stand("node-1"))).Term;
+        await redis.Replica.UntilRespondsAsync($"EXISTS {keyPrefix}{Key("seat")}", ":1");
+
+        await redis.FailOverAsync();
+
+        // Only a renewal on the new primary replaces this expiry.
+        await redis.Primary.SendAsync($"PERSIST {keyPrefix}{Key("seat")}");
+        await Until(async () => await TryRenewAsync(store, term) == RenewAnswer.Renewed, "the leader renews");
+        Assert.DoesNotContain("-", await redis.Primary.SendAsync($"PTTL {keyPrefix}{Key("seat")}"));
+        await store.WriteAsync(term, "key", "value", Ending);
+        await store.AppendAsync(term, "log", "entry", 5, Ending);
+        Assert.Contains("value", await redis.Primary.SendAsync($"HGET {keyPrefix}{Key("ledger")} key"));
+        Assert.Equal("value", (await store.ReadAsync(Election, "", Ending))["key"]);
+        Assert.Equal(["entry"], await store.ReadLogAsync(Election, "log", Ending));
+    }
+
+    [Fact]
+    public async Task A_node_that_connected_before_a_failover_waits_for_a_leader_on_the_new_primary()
+    {
+        var redis = await DeployAsync();
+        var early = await StoreAsync(redis.ConnectionString);
+        await redis.FailOverAsync();
+        var late = await StoreAsync(redis.ConnectionString);
+        var leader = await AcquireOnceBack(late, () => Stand("late"));
+
+        var waiting = AcquireOnceBack(early, () => Stand("early", TestLeases.ForDirectCalls));
+
+        await Task.WhenAny(waiting, UntilQueuedAsync(redis.Primary)).Unwrap();
+        Assert.False(waiting.IsCompleted);
+        Assert.Equal(RenewAnswer.Renewed, await late.RenewAsync(leader.Term, LongLease, Ending));
+    }
+
+    [Fact]
+    public async Task No_lease_is_acquired_or_renewed_while_any_Sentinel_promotes_a_replica()
+    {
+        var redis = await DeployAsync(sentinels: 2);
+        var store = await StoreAsync(redis.ConnectionString);
+        var term = (await Acquire(store, Stand("node-1"))).Term;
+        // The failover stays in the state in which Sentinel does not know whether the replica is promoted.
+        await redis.Replica.SendAsync("ACL SETUSER default -slaveof -replicaof");
+        await redis.StartFailoverAsync();
+        await redis.Sentinels[^1].UntilRespondsAsync($"SENTINEL MASTER {SentinelDeployment.Service}", "wait_promotion");
+
+        // A Sentinel that responds late on a busy machine is left out of one round.
+        await Until(async () => await TryRenewAsync(store, term) is null, "a renewal is not confirmed");
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(
+            () => Acquire(store, Stand("node-1", election: "another")));
+        Assert.Contains("Sentinel failover", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_leader_renews_while_the_Sentinels_are_unresponsive()
+    {
+        var redis = await DeployAsync();
+        var proxy = Keep(new TcpProxy(redis.Sentinels[0].Port));
+        var store = await StoreAsync($"127.0.0.1:{proxy.Port},serviceName={SentinelDeployment.Service}");
+        var term = (await Acquire(store, Stand("node-1"))).Term;
+
+        proxy.BlackHole();
+
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
+    }
+
+    private async Task<SentinelDeployment> DeployAsync(int sentinels = 1)
+    {
+        var deployment = Keep(new SentinelDeployment(sentinels));
+        await deployment.StartAsync();
+        return deployment;
+    }
+}
