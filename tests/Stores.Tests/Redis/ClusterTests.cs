@@ -67,6 +67,28 @@ public sealed class ClusterTests : IAsyncLifetime
         await Wait.UntilAsync(() => Volatile.Read(ref plain) > 0, "a subscriber of the unrouted channel is notified");
     }
 
+    /// <summary>The ACL imitates ElastiCache Serverless, which refuses channels in other hash slots.</summary>
+    [Fact, FullTier]
+    public async Task A_handover_with_a_channel_prefix_needs_only_the_channel_in_the_slot_of_the_election()
+    {
+        using var admin = await ConnectionMultiplexer.ConnectAsync(Settings);
+        foreach (var server in admin.GetServers())
+            await server.ExecuteAsync("ACL", "SETUSER", "default", "-publish", "(+publish &app:*{*)");
+        using var client = await ConnectionMultiplexer.ConnectAsync(Settings + ",channelPrefix=app:");
+        await using var store = new RedisStore(client, BootClock.Instance);
+        for (var i = 0; i < Elections; i++)
+        {
+            var election = $"cluster-{i}";
+            var held = await store.AcquireAsync(Stand(election, "node-1"), default).AsTask().WaitAsync(Bound);
+            var waiting = store.AcquireAsync(Stand(election, "node-2"), default).AsTask();
+            await Wait.UntilAsync(
+                async () => await admin.GetDatabase().SortedSetLengthAsync($"election:{{{election}}}:line") == 1,
+                "the follower waits");
+            await store.ReleaseAsync(held.Term, default);
+            await waiting.WaitAsync(Bound);
+        }
+    }
+
     [Fact]
     public async Task A_leader_ends_with_its_connection_on_whichever_server_its_seat_is()
     {
