@@ -19,8 +19,8 @@ public sealed class StoreUnavailableException : Exception
     public bool LeaseIsTooShort { get; init; }
 
     /// <summary>
-    /// Whether this node may not do what an election needs: trying again is of no use before somebody grants it the right. Default false; only
-    /// Kubernetes says so.
+    /// Whether the server persistently denies this node a permission that an election needs, so that retrying cannot
+    /// succeed until it is granted. Default false. Only the Kubernetes store sets it, after 5 seconds of denials.
     /// </summary>
     public bool RightIsMissing { get; init; }
 }

@@ -14,12 +14,13 @@ namespace AspireElection.Stores.Kubernetes;
 /// members one more a lease. Requests are bounded by a third of the lease, those without a lease by 5 s. Members and ledger are two more Leases,
 /// <c>NAME.members</c> and <c>NAME.ledger</c>, of up to 256 KiB each: some 500 members.
 /// </remarks>
-public sealed class KubernetesStore : IElectionStore
+public sealed class KubernetesStore : IElectionStore, IStoreClock
 {
     private readonly ConcurrentDictionary<string, Leases> _elections = new(StringComparer.Ordinal);
     private readonly Observations _observations;
     private readonly IKubernetes _client;
     private readonly bool _ownsClient;
+    private readonly TimeProvider _clock;
     private readonly LeaseApi _api;
     private readonly Permissions _permissions;
     private volatile bool _disposed;
@@ -51,6 +52,7 @@ public sealed class KubernetesStore : IElectionStore
         ArgumentNullException.ThrowIfNull(client);
         ArgumentException.ThrowIfNullOrEmpty(space);
         (_client, _ownsClient) = (client, ownsClient);
+        _clock = clock;
         _api = new LeaseApi(client, space, clock);
         _permissions = new Permissions(client, space, clock);
         _observations = new Observations(Kind, seat => Of(seat.Election).Seat.Watch(seat));
@@ -58,6 +60,8 @@ public sealed class KubernetesStore : IElectionStore
 
     /// <inheritdoc/>
     public string Kind => "kubernetes";
+
+    TimeProvider IStoreClock.Clock => _clock;
 
     /// <inheritdoc/>
     public string Promise =>

@@ -23,7 +23,7 @@ namespace AspireElection.Stores.Quorum;
 /// sent for renewals only, so that a leader that forgets to renew is followed by another.
 /// </para>
 /// </remarks>
-public sealed partial class QuorumStore : IElectionStore, IPeerStore
+public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreClock
 {
     private const int MostElections = 1000;
 
@@ -66,6 +66,8 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore
 
     /// <inheritdoc/>
     public string Kind => "quorum";
+
+    TimeProvider IStoreClock.Clock => _clock;
 
     /// <inheritdoc/>
     public string Promise =>

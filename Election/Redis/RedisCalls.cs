@@ -174,7 +174,11 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
                 _room.Release();
             if (unanswered is not null)
             {
-                _ = LateAsync(unanswered, late);
+                _ = LateAsync(unanswered, answer =>
+                {
+                    DeadConnectionTimeout?.Restore(type);
+                    late?.Invoke(answer);
+                });
                 // Who has cancelled the wait, as one who hands out the client's messages, must not run what follows.
                 await Task.Yield();
             }

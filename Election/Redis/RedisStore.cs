@@ -20,7 +20,7 @@ namespace AspireElection.Stores.Redis;
 /// that the client replaces a dead connection sooner.
 /// </para>
 /// </remarks>
-public sealed class RedisStore : IElectionStore
+public sealed class RedisStore : IElectionStore, IStoreClock
 {
     private readonly TimeProvider _clock;
     private readonly ConnectionWatch _connection;
@@ -80,6 +80,8 @@ public sealed class RedisStore : IElectionStore
 
     /// <inheritdoc/>
     public string Kind => "redis";
+
+    TimeProvider IStoreClock.Clock => _clock;
 
     /// <inheritdoc/>
     public string Promise => PromiseOf(ConfirmByReplicas);

@@ -45,6 +45,8 @@ internal sealed class EtcdCalls : IDisposable
 
     public ServerTime Time { get; }
 
+    public TimeProvider Clock => _clock;
+
     /// <summary>Does one atomic step.</summary>
     /// <param name="step">What is done.</param>
     /// <param name="cancellationToken">Ends the wait, not what the server may be doing.</param>

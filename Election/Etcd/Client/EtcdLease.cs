@@ -1,3 +1,4 @@
+using AspireElection.Timing;
 using Etcdserverpb;
 using Grpc.Core;
 
@@ -23,7 +24,7 @@ internal static class EtcdLease
     /// <summary>When the request was sent that kept the lease; null when there is no such lease any more.</summary>
     public static async ValueTask<long?> KeepAliveAsync(this EtcdCalls calls, long lease, TimeSpan bound, CancellationToken cancellationToken)
     {
-        var kept = await calls.AskAsync(KeepAlive(lease), bound, cancellationToken);
+        var kept = await calls.AskAsync(KeepAlive(lease, calls.Clock), bound, cancellationToken);
         return kept.Content.TTL > 0 ? kept.SentAt : null;
     }
 
@@ -45,7 +46,7 @@ internal static class EtcdLease
             return (done, null);
         if (await keeping is { } beside && WasKeptBeside(beside, done))
             return (done, Math.Min(beside.SentAt, done.SentAt));
-        var after = await calls.AskAsync(KeepAlive(lease), bound, cancellationToken, only: done.Connection);
+        var after = await calls.AskAsync(KeepAlive(lease, calls.Clock), bound, cancellationToken, only: done.Connection);
         return (done, after.Content.TTL > 0 ? done.SentAt : null);
     }
 
@@ -89,7 +90,7 @@ internal static class EtcdLease
     {
         try
         {
-            return await calls.AskAsync(KeepAlive(lease), bound, cancellationToken);
+            return await calls.AskAsync(KeepAlive(lease, calls.Clock), bound, cancellationToken);
         }
         catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
         {
@@ -98,25 +99,46 @@ internal static class EtcdLease
     }
 
     /// <summary>Sends one keep-alive on a new stream. The response has no TTL if the lease no longer exists.</summary>
-    private static Func<EtcdConnection, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(long lease) => async (connection, head) =>
+    private static Func<EtcdConnection, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(long lease, TimeProvider clock) => async (connection, head) =>
     {
-        using var stream = connection.Leases.LeaseKeepAlive(head);
-        await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, head.CancellationToken);
-        // etcd counts a cancelled stream as a failed request. After a half-close it ends the stream with OK.
-        await stream.RequestStream.CompleteAsync();
-        if (!await stream.ResponseStream.MoveNext(head.CancellationToken))
-            throw new RpcException(new Status(StatusCode.Unavailable, "the keep-alive ended without a response"));
-        var response = stream.ResponseStream.Current;
+        var stream = connection.Leases.LeaseKeepAlive(head);
         try
         {
-            // The status follows the response without another round trip. Disposing before it would cancel the stream.
-            await stream.ResponseStream.MoveNext(head.CancellationToken);
+            await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, head.CancellationToken);
+            if (!await stream.ResponseStream.MoveNext(head.CancellationToken))
+                throw new RpcException(new Status(StatusCode.Unavailable, "the keep-alive ended without a response"));
         }
-        catch (Exception exception) when (EtcdFailure.IsExpected(exception))
+        catch
         {
-            // The response is valid however the stream ends.
+            stream.Dispose();
+            throw;
         }
 
+        var response = stream.ResponseStream.Current;
+        _ = CloseAsync(stream, clock);
         return response;
     };
+
+    /// <summary>
+    /// etcd counts a cancelled stream as a failed request, and ends a half-closed one with OK. The half-close must follow
+    /// the response, because etcd's gRPC proxy drops pending responses when it arrives.
+    /// </summary>
+    private static async Task CloseAsync(AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, TimeProvider clock)
+    {
+        using (stream)
+            await DrainAsync().CompletesWithinAsync(RequestBound.Longest, clock);
+
+        async Task DrainAsync()
+        {
+            try
+            {
+                await stream.RequestStream.CompleteAsync();
+                await stream.ResponseStream.MoveNext(CancellationToken.None);
+            }
+            catch (Exception)
+            {
+                // The response is valid however the stream ends.
+            }
+        }
+    }
 }

@@ -79,7 +79,9 @@ internal sealed class Permissions(IKubernetes client, string space, TimeProvider
         }
         catch (HttpOperationException refusal)
         {
-            // The review is optional: the campaign's own requests report what is wrong.
+            // The review is optional: the campaign's own requests report what is wrong. Repeating it would add to
+            // the load of a server that is throttling or failing.
+            _isReviewed = refusal.Response?.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden);
             return new Review([], null, IsForbidden(refusal));
         }
     }

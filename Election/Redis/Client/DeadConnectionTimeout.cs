@@ -24,11 +24,16 @@ internal sealed class DeadConnectionTimeout
     /// <summary>One bit for each <see cref="ConnectionType"/> whose last request timed out.</summary>
     private volatile int _unresponsive;
 
-    private DeadConnectionTimeout(ConfigurationOptions options) => _options = options;
+    private DeadConnectionTimeout(IConnectionMultiplexer connection, ConfigurationOptions options)
+    {
+        _options = options;
+        // The store may never send another request on the connection that timed out.
+        connection.ConnectionRestored += (_, e) => Restore(e.ConnectionType);
+    }
 
     /// <summary>The instance for a client's options; null if they are inaccessible.</summary>
     public static DeadConnectionTimeout? Of(IConnectionMultiplexer connection) =>
-        connection.LiveOptions() is { } options ? Shared.GetValue(options, static o => new(o)) : null;
+        connection.LiveOptions() is { } options ? Shared.GetValue(options, o => new(connection, o)) : null;
 
     /// <summary>Registers the lease duration of an election. The shortest one determines the timeout.</summary>
     public void Register(TimeSpan leaseDuration)

@@ -59,7 +59,10 @@ internal sealed class GarnetCheck
                 return probe;
             if (_probes.Count >= MaxRemembered)
                 _probes.Clear();
-            return _probes[runId] = AtomicityProbe.RunAsync(_connection, key, _clock);
+            probe = _probes[runId] = AtomicityProbe.RunAsync(_connection, key, _clock);
+            // Every caller may have been cancelled by the time the probe fails.
+            _ = probe.ContinueWith(static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            return probe;
         }
     }
 }

@@ -8,8 +8,10 @@ local function pass_on()
   local best = redis.call('ZRANGE', line, 0, 0)[1]
   while best do
     redis.call('ZREM', line, best)
-    if publish('turn:' .. best, '') > 0 then
-      redis.call('SET', seat, 'reserved:' .. best, 'PX', grace)
+    local receivers = publish('turn:' .. best, '')
+    if receivers ~= 0 then
+      -- A candidate that cannot be notified polls within a lease duration. Until then the old leader must not reacquire.
+      redis.call('SET', seat, 'reserved:' .. best, 'PX', receivers and grace or whole(lease))
       return tell()
     end
     best = redis.call('ZRANGE', line, 0, 0)[1]

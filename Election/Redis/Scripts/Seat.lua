@@ -36,18 +36,18 @@ local function state()
     whole(redis.call('ZCARD', line)), unpack(redis.call('ZRANGE', line, 0, HEAD - 1))}
 end
 
--- Redis does not roll back a script that fails, so a refused notification must not raise an error. It counts as
--- received by no subscriber.
+-- Redis does not roll back a script that fails, so a refused notification must not raise an error.
 local function try_publish(channel, message)
   local receivers = redis.pcall('PUBLISH', channel, message)
-  return type(receivers) == 'number' and receivers or 0
+  return type(receivers) == 'number' and receivers or nil
 end
 
--- Returns the number of subscribers that received the message.
+-- Returns the number of subscribers that received the message, or nil if the server refused every channel.
 local function publish(channel, message)
   local receivers = try_publish(prefix .. channel, message)
   if routed == '' then return receivers end
-  return receivers + try_publish(routed .. channel, message)
+  local in_slot = try_publish(routed .. channel, message)
+  return (receivers or in_slot) and (receivers or 0) + (in_slot or 0)
 end
 
 local function tell()

@@ -9,7 +9,7 @@ internal sealed class SentinelPoll(IConnectionMultiplexer sentinels, string serv
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Sentinels that missed the timeout, each with its last query. Rounds do not wait for them.</summary>
+    /// <summary>Sentinels that missed the timeout, each with its last query. Rounds skip them until one is on time.</summary>
     private readonly ConcurrentDictionary<EndPoint, Task<SentinelReport?>> _unresponsive = new();
 
     private readonly Lock _gate = new();
@@ -41,14 +41,14 @@ internal sealed class SentinelPoll(IConnectionMultiplexer sentinels, string serv
                 return null;
             if (last.IsFaulted || await last is null)
             {
-                _unresponsive[sentinel.EndPoint] = SentinelReport.QueryAsync(sentinel, service);
+                _unresponsive[sentinel.EndPoint] = IfOnTimeAsync(SentinelReport.QueryAsync(sentinel, service));
                 return null;
             }
 
             _unresponsive.TryRemove(sentinel.EndPoint, out _);
         }
 
-        var query = SentinelReport.QueryAsync(sentinel, service);
+        var query = IfOnTimeAsync(SentinelReport.QueryAsync(sentinel, service));
         try
         {
             return await query.WaitAsync(ResponseTimeout, clock);
@@ -58,5 +58,12 @@ internal sealed class SentinelPoll(IConnectionMultiplexer sentinels, string serv
             _unresponsive[sentinel.EndPoint] = query;
             return null;
         }
+    }
+
+    private async Task<SentinelReport?> IfOnTimeAsync(Task<SentinelReport?> query)
+    {
+        var started = clock.GetTimestamp();
+        var report = await query;
+        return clock.GetElapsedTime(started) <= ResponseTimeout ? report : null;
     }
 }

@@ -14,20 +14,26 @@ internal sealed class SentinelPrimary
 {
     private static readonly ConditionalWeakTable<IConnectionMultiplexer, SentinelPrimary> Shared = [];
 
+    /// <summary>Longer than an old primary accepts writes. Not forever, because re-created Sentinels restart at epoch 0.</summary>
+    private static readonly TimeSpan EpochMemory = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _gate = new();
     private readonly IConnectionMultiplexer _connection;
     private readonly SentinelPoll _poll;
-    private volatile EndPoint? _last;
+    private readonly TimeProvider _clock;
+    private volatile SentinelReport? _last;
+    private long _lastAt;
 
-    private SentinelPrimary(IConnectionMultiplexer connection, SentinelPoll poll) =>
-        (_connection, _poll) = (connection, poll);
+    private SentinelPrimary(IConnectionMultiplexer connection, SentinelPoll poll, TimeProvider clock) =>
+        (_connection, _poll, _clock) = (connection, poll, clock);
 
     /// <summary>The primary that the Sentinels named last; null before the first response.</summary>
-    public EndPoint? Last => _last;
+    public EndPoint? Last => _last?.Primary;
 
     /// <summary>The instance that all stores of a client share; null if the client does not use Sentinel.</summary>
     public static SentinelPrimary? Of(IConnectionMultiplexer connection, TimeProvider clock) =>
         connection.Sentinels() is { } sentinels && connection.CopyOptions().ServiceName is { } service
-            ? Shared.GetValue(connection, c => new(c, new SentinelPoll(sentinels, service, clock)))
+            ? Shared.GetValue(connection, c => new(c, new SentinelPoll(sentinels, service, clock), clock))
             : null;
 
     /// <exception cref="StoreUnavailableException">A failover is in progress. The request may have run.</exception>
@@ -45,15 +51,21 @@ internal sealed class SentinelPrimary
     private async Task<EndPoint?> ResolveAsync()
     {
         var reports = await _poll.NextAsync();
-        // An outage of the Sentinels alone must not end the election.
-        if (reports.Length == 0)
-            return _last;
-        var epoch = reports.Max(r => r.Epoch);
-        var newest = Array.FindAll(reports, r => r.Epoch == epoch);
-        if (Array.Exists(newest, r => r.IsPromoting))
-            throw Unavailable("is being replaced in a Sentinel failover");
-        // Sentinels with the same epoch can name one server differently, by host name or by address.
-        return _last = (Array.Find(newest, r => Find(r.Primary) is not null) ?? newest[0]).Primary;
+        lock (_gate)
+        {
+            var isRecent = _last is not null && _clock.GetElapsedTime(_lastAt) < EpochMemory;
+            // A Sentinel that has missed the failover must not lead the store back to the old primary.
+            var epoch = reports.Select(r => r.Epoch).Append(isRecent ? _last!.Epoch : 0).Max();
+            var newest = Array.FindAll(reports, r => r.Epoch == epoch);
+            // An outage of the Sentinels must not end the election. If it outlasts the primary, the client selects one.
+            if (newest.Length == 0)
+                return isRecent || (Last is { } last && Find(last) is { IsConnected: true, IsReplica: false }) ? Last : null;
+            if (Array.Exists(newest, r => r.IsPromoting))
+                throw Unavailable("is being replaced in a Sentinel failover");
+            // Sentinels with the same epoch can name one server differently, by host name or by address.
+            (_last, _lastAt) = (Array.Find(newest, r => Find(r.Primary) is not null) ?? newest[0], _clock.GetTimestamp());
+            return Last;
+        }
     }
 
     private IServer? Find(EndPoint address) => Array.Find(_connection.GetServers(), s => s.EndPoint.Equals(address));

@@ -17,7 +17,9 @@ internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromo
         {
             // The state is read first, so that the address is at least as new as the epoch.
             var reading = ReadStateAsync(sentinel, service);
-            if (await sentinel.SentinelGetMasterAddressByNameAsync(service) is not { } primary)
+            var address = sentinel.SentinelGetMasterAddressByNameAsync(service);
+            await Task.WhenAll(reading, address);
+            if (await address is not { } primary)
                 return null;
             var state = await reading;
             var step = state.GetValueOrDefault("failover-state");
@@ -38,7 +40,7 @@ internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromo
         {
             return new(await sentinel.SentinelMasterAsync(service));
         }
-        catch (Exception exception) when (RedisErrors.IsClientError(exception))
+        catch (RedisServerException)
         {
             // An ACL may deny SENTINEL MASTER. The address alone still moves all nodes to the new primary.
             return [];

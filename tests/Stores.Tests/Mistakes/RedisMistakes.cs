@@ -65,9 +65,9 @@ internal static class RedisMistakes
                 new Edit("Redis/Waiting/RedisPlaceInLine.cs", "private volatile bool _reconnected;", "private volatile bool _reconnected; private long _firstSentAt;")),
             Conforms("A_grant_after_waiting_is_anchored_after_the_release")),
         new(new("hand-over to everyone", "a vacancy makes every node rush at once",
-                new Edit(Scripts + "HandOver.lua", "    if publish('turn:' .. best, '') > 0 then",
+                new Edit(Scripts + "HandOver.lua", "    local receivers = publish('turn:' .. best, '')",
                     "    for _, each in ipairs(redis.call('ZRANGE', line, 0, -1)) do publish('turn:' .. each, '') end\n"
-                    + "    if publish('turn:' .. best, '') > 0 then")),
+                    + "    local receivers = publish('turn:' .. best, '')")),
             HandsOver("A_release_wakes_one_of_fifty_waiters_at_the_cost_of_two_requests")),
         new(new("hand-over without a reservation", "a newcomer, or a worse waiter, is quicker than the successor",
                 new Edit(Scripts + "HandOver.lua", "redis.call('SET', seat, 'reserved:' .. best, 'PX', grace)", "redis.call('DEL', seat)")),

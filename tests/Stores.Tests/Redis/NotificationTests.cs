@@ -64,7 +64,9 @@ public sealed class NotificationTests(RedisServer server) : RedisTests(server)
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
         await Admin.SortedSetAddAsync(Key("line"), "node-2#1", 0);
         await store.ReleaseAsync(term, Ending);
-        Assert.False(await Admin.KeyExistsAsync(Key("seat")));
+        // The successor was not notified, so the lease stays reserved until it polls.
+        Assert.Equal("reserved:node-2#1", await Admin.StringGetAsync(Key("seat")));
+        Assert.True(await Admin.KeyTimeToLiveAsync(Key("seat")) > LongLease / 2);
         await Admin.StringSetAsync(Key("seat"), $"reserved:{id}", LongLease);
         await store.LeaveAsync(Election, id, Ending);
         Assert.False(await Admin.KeyExistsAsync(Key("seat")));

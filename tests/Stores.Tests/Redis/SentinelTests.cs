@@ -77,6 +77,28 @@ public sealed class SentinelTests : RespServerTests
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
     }
 
+    [Fact, FullTier]
+    public async Task A_Sentinel_with_an_older_epoch_does_not_move_the_store_to_its_primary()
+    {
+        var (redis, lagging) = (await DeployAsync(), await DeployAsync());
+        await redis.FailOverAsync();
+        var proxy = Keep(new TcpProxy(redis.Sentinels[0].Port));
+        var store = await StoreAsync($"127.0.0.1:{proxy.Port},serviceName={SentinelDeployment.Service}");
+        var term = (await AcquireOnceBack(store, () => Stand("node-1"))).Term;
+
+        proxy.MoveTo(lagging.Sentinels[0].Port);
+        proxy.Cut();
+
+        await Until(
+            async () =>
+            {
+                Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
+                return (await lagging.Sentinels[0].SendAsync("CLIENT LIST")).Contains("get-master-addr-by-name", StringComparison.Ordinal);
+            },
+            "the store queries the lagging Sentinel");
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
+    }
+
     private async Task<SentinelDeployment> DeployAsync(int sentinels = 1)
     {
         var deployment = Keep(new SentinelDeployment(sentinels));
