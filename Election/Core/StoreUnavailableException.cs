@@ -23,4 +23,7 @@ public sealed class StoreUnavailableException : Exception
     /// succeed until it is granted. Default false. Only the Kubernetes store sets it, after 5 seconds of denials.
     /// </summary>
     public bool RightIsMissing { get; init; }
+
+    /// <summary>Whether the server responds, but cannot host leases safely. Other requests to it may still succeed.</summary>
+    internal bool IsUnsuitable { get; init; }
 }

@@ -80,6 +80,10 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
         {
             // An older version made the tables, and this user may only use them.
         }
+        catch (PostgresException exception) when (connections.Schema is { } name && !found.HasPlace && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw errors.SchemaIsInaccessible(name, exception);
+        }
 
         return await LookAsync(connection, cancellationToken);
     }

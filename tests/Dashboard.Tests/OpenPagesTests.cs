@@ -9,7 +9,7 @@ public sealed class OpenPagesTests(RedisRun run)
     private const int Connections = 6;
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
-    [Fact]
+    [Fact, FullTier]
     public async Task Pages_that_nobody_sees_keep_no_other_from_loading()
     {
         await run.AgreeAsync();

@@ -36,6 +36,7 @@ internal sealed class Campaign
             // After it can be found by who stops the node.
             if (Stops)
                 return null;
+            using var accepted = _with.Health.IsUnsuitable ? AcceptUnlessRefused() : null;
             if (IsSuspended)
                 await Task.Delay(Timeout.InfiniteTimeSpan, _with.Clock, standing.Token);
             // After it can be told of a new priority, so that one of both is the newest.
@@ -46,6 +47,7 @@ internal sealed class Campaign
                 await RefuseAsync(grant);
             _with.Telemetry.CampaignEnded(_with.Clock.GetElapsedTime(standsSince), null);
             _pause.Reset();
+            _with.Health.IsUnsuitable = false;
             _with.Health.Reached();
             candidacy.SawToken(grant.Term.Token);
             return grant;
@@ -57,6 +59,7 @@ internal sealed class Campaign
         catch (Exception exception)
         {
             _with.Telemetry.CampaignEnded(_with.Clock.GetElapsedTime(standsSince), exception);
+            _with.Health.IsUnsuitable = exception is StoreUnavailableException { IsUnsuitable: true };
             _with.Health.Failed(exception);
             await _pause.NextAsync();
             return null;
@@ -103,6 +106,10 @@ internal sealed class Campaign
         Volatile.Read(ref _standing)?.Cancel();
     }
 
+    /// <summary>A follower's campaign has no result while it waits, so one that lasts counts as accepted.</summary>
+    private ITimer AcceptUnlessRefused() => _with.Clock.CreateTimer(
+        static health => ((StoreHealth)health!).IsUnsuitable = false, _with.Health, RequestBound.Longest, Timeout.InfiniteTimeSpan);
+
     /// <summary>
     /// A store from outside this library, or a wrapper around a store, does not report its clock. A trust window that
     /// starts in the future or long before the campaign shows that it uses a different one.
@@ -120,7 +127,10 @@ internal sealed class Campaign
         await _with.Store.ReleaseAsync(grant.Term, limit.Token).Within(lease, clock);
         throw new StoreUnavailableException(string.Create(
             CultureInfo.InvariantCulture,
-            $"The {_with.Store.Kind} store dated a lease {offset.TotalSeconds:+0.###;-0.###} s from now, so its clock is not the candidate's. Create the store with BootClock.Instance."));
+            $"The {_with.Store.Kind} store dated a lease {offset.TotalSeconds:+0.###;-0.###} s from now, so its clock is not the candidate's. Create the store with BootClock.Instance."))
+        {
+            IsUnsuitable = true,
+        };
     }
 
     /// <summary>The node as it stands now, with all that it knows of the seat.</summary>

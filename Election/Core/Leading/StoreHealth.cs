@@ -13,6 +13,10 @@ internal sealed class StoreHealth(ElectionContext with)
     private long _failedAt = long.MinValue;
     private string? _trouble;
     private volatile bool _refusesHeartbeats;
+    private volatile bool _isUnsuitable;
+
+    /// <summary>Whether the last campaign was refused. Successful heartbeats do not end that outage.</summary>
+    public bool IsUnsuitable { get => _isUnsuitable; set => _isUnsuitable = value; }
 
     /// <summary>What is wrong, in one line; null while the store answers.</summary>
     public string? Trouble
@@ -45,6 +49,8 @@ internal sealed class StoreHealth(ElectionContext with)
 
     public void Reached()
     {
+        if (_isUnsuitable)
+            return;
         lock (this)
         {
             if (_trouble is not null)

@@ -78,4 +78,5 @@ internal static class HostRace
 /// <param name="Host">The entry of the connection string that was used.</param>
 /// <param name="Connection">The open connection.</param>
 /// <param name="ServerStart">When the server started, which identifies it behind proxies and DNS names.</param>
-internal sealed record HostConnection(string Host, NpgsqlConnection Connection, string ServerStart);
+/// <param name="Timeline">Orders the primaries of one cluster; empty if there is only one host.</param>
+internal sealed record HostConnection(string Host, NpgsqlConnection Connection, string ServerStart, string Timeline);

@@ -41,11 +41,20 @@ internal sealed class PostgresErrors
     public static bool SuggestsFailover(NpgsqlException exception) => exception is not PostgresException refused ||
         refused.SqlState is PostgresErrorCodes.ReadOnlySqlTransaction or PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown;
 
-    public StoreUnavailableException Unavailable(Exception exception) => new(Line(Describe(exception)), exception);
+    public StoreUnavailableException Unavailable(Exception exception) =>
+        new(Line(Describe(exception)), exception) { IsUnsuitable = exception is UnsuitableServerException };
 
     public Exception ForPeople(Exception exception) => AreOfServer(exception) ? Unavailable(exception) : exception;
 
     public StoreUnavailableException Unfit(string found) => new(Line(found));
+
+    /// <summary>The server responds, but cannot host leases until its configuration or the store's changes.</summary>
+    public StoreUnavailableException Unsuitable(string found) => new(Line(found)) { IsUnsuitable = true };
+
+    public StoreUnavailableException SchemaIsInaccessible(string schema, PostgresException refused) => new(
+        Line($"{FirstLine(refused.MessageText)} ({refused.SqlState}); the schema {Sql.Quoted(schema)} is missing or inaccessible: as an administrator, run " +
+            $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(schema)}; GRANT USAGE, CREATE ON SCHEMA {Sql.Quoted(schema)} TO {Sql.Quoted(_user)}"),
+        refused);
 
     /// <summary>Reports each host's failure. The inner exception is a server's own error, if there is one.</summary>
     public StoreUnavailableException NoPrimary(IReadOnlyDictionary<string, Exception> failures)

@@ -1,4 +1,5 @@
 using AspireElection.Timing;
+using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
@@ -24,7 +25,7 @@ internal sealed class Primary(string serverStart, PrimaryLocator locator, TimePr
 
     /// <summary>The error of everything that was still using this server; null until it is replaced.</summary>
     public Exception? Failure => Replaced.IsCompleted
-        ? new UnsuitableServerException("the server was restarted or another became the primary; reconnecting")
+        ? new NpgsqlException("the server was restarted or another became the primary; reconnecting")
         : null;
 
     public void MarkReplaced() => _replaced.TrySetResult();

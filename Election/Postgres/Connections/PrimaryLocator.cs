@@ -57,14 +57,10 @@ internal sealed class PrimaryLocator : IDisposable
     {
         var known = _current;
         // The first connection of a process is slow, and must not skip a host because of that.
-        var delay = known is null ? LongestPatience : patience;
-        var reached = await HostRace.RunAsync(
-            [.. _hosts.OrderBy(host => host != known?.Host)],
-            (host, abandoned) => ConnectToAsync(host, known, configure, abandoned),
-            delay,
-            _clock,
-            failures => HasSeveralHosts ? _errors.NoPrimary(failures) : failures.Values.Single(),
-            cancellationToken);
+        var reached = await RaceAsync(
+            [.. _hosts.OrderBy(host => host != known?.Host)], known, configure, known is null ? LongestPatience : patience, cancellationToken);
+        if (known is null && HasSeveralHosts)
+            reached = await PreferPromotedAsync(reached, configure, cancellationToken);
         lock (_gate)
         {
             if (_current?.ServerStart != reached.ServerStart)
@@ -94,6 +90,45 @@ internal sealed class PrimaryLocator : IDisposable
     {
         _ = _closing.CancelAsync();
         _copies.Dispose();
+    }
+
+    private Task<HostConnection> RaceAsync(
+        string[] hosts, Primary? known, Action<NpgsqlConnectionStringBuilder>? configure, TimeSpan delay, CancellationToken cancellationToken) =>
+        HostRace.RunAsync(
+            hosts,
+            (host, abandoned) => ConnectToAsync(host, known, configure, abandoned),
+            delay,
+            _clock,
+            failures => HasSeveralHosts ? _errors.NoPrimary(failures) : failures.Values.Single(),
+            cancellationToken);
+
+    /// <summary>
+    /// An old primary may have come back without being demoted. A new process did not see the failover, so it checks the
+    /// later hosts for a primary on a newer timeline, where the other nodes are.
+    /// </summary>
+    private async Task<HostConnection> PreferPromotedAsync(
+        HostConnection first, Action<NpgsqlConnectionStringBuilder>? configure, CancellationToken cancellationToken)
+    {
+        using var limit = new CancellationTokenSource(LongestPatience, _clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        var later = _hosts.SkipWhile(host => host != first.Host).Skip(1);
+        HostConnection[] primaries = [first, .. (await Task.WhenAll(later.Select(TryAsync))).OfType<HostConnection>()];
+        var newest = primaries.MaxBy(primary => primary.Timeline, StringComparer.Ordinal)!;
+        foreach (var other in primaries.Where(primary => primary != newest))
+            await other.Connection.DisposeAsync();
+        return newest;
+
+        async Task<HostConnection?> TryAsync(string host)
+        {
+            try
+            {
+                return await RaceAsync([host], null, configure, LongestPatience, either.Token);
+            }
+            catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
+            {
+                return null;
+            }
+        }
     }
 
     private async Task<bool> TryConnectAsync(TimeSpan patience)
@@ -129,7 +164,7 @@ internal sealed class PrimaryLocator : IDisposable
             // An old primary that resumes must not win merely because its successor is slow for a moment.
             if (known is { IsUnreachable: false } && host != known.Host && start == known.PredecessorStart)
                 throw new UnsuitableServerException($"it was replaced as the primary by {known.Host}");
-            return new HostConnection(host, connection, start);
+            return new HostConnection(host, connection, start, HasSeveralHosts ? await ServerCheck.TimelineOfAsync(connection, cancellationToken) : "");
         }
         catch (Exception exception)
         {

@@ -25,7 +25,7 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
             : null;
     }
 
-    public StoreUnavailableException Refusal() => errors.Unfit(connections.BehindSessionPooler
+    public StoreUnavailableException Refusal() => errors.Unsuitable(connections.BehindSessionPooler
         ? "the pooler shares server sessions between clients, so it cannot hold a lock for one of them; " +
             "connect to the server directly, or set pool_mode to session and keep its server_reset_query"
         : "the connection goes through a pooler; connect to the server directly, " +

@@ -46,7 +46,7 @@ internal sealed class SeatServer(
     private async Task<SeatSession> PrepareAsync(DedicatedSession dedicated, Candidacy first, CancellationToken cancellationToken)
     {
         var (connection, lease) = (dedicated.Connection, first.LeaseDuration);
-        ServerCheck.ThrowIfTooOld(connection);
+        ServerCheck.ThrowIfTooOld(connection, errors);
         var backend = await pooler.FindExclusiveBackendAsync(connection, cancellationToken) ?? throw pooler.Refusal();
         var claim = Sql.Of(Claim, WaiterRegister.Class, backend, backend != connection.ProcessID);
         if (await connection.QueryAsync([claim], row => (row.GetInt32(0), row.GetInt64(1)), cancellationToken) is not [var (presence, holder)])

@@ -39,10 +39,11 @@ internal sealed class GarnetCheck
     {
         if (!await ProbeOnce(runId, key).WaitAsync(cancellationToken))
         {
-            throw RedisErrors.Unavailable(
+            var refusal = RedisErrors.Unavailable(
                 _connection,
                 "is a Garnet server that does not run scripts atomically, which can elect two leaders; "
                 + $"start it with {RedisErrors.GarnetFlags}");
+            throw new StoreUnavailableException(refusal.Message) { IsUnsuitable = true };
         }
 
         lock (_gate)

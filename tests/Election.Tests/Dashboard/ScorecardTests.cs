@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace AspireElection.Dashboard;
 
 /// <summary>All faults one after the other, on real processes.</summary>
-[IntegrationTier]
+[FullTier]
 public sealed class ScorecardTests : PageFacts
 {
     [Fact]

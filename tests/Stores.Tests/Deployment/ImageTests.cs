@@ -8,7 +8,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 [Collection(SdkCommands.Name)]
 public sealed class ImageTests
 {
-    [Fact]
+    [Fact, FullTier]
     public Task The_image_of_a_worker_has_the_name_that_deployments_use_and_runs_without_root() => CheckAsync("Workers", Images.Worker);
 
     [Fact, FullTier]

@@ -19,7 +19,7 @@ public sealed class ManifestTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory]
+    [Theory, FullTier]
     [InlineData("postgres", "ConnectionStrings__postgres")]
     [InlineData("quorum", "PEERS", "DATA_DIR", "ELECTION_CLUSTER_KEY")]
     public Task The_containers_of_a_manifest_elect_through_its_store(string store, params string[] needed) => ElectAsync(store, needed);

@@ -33,7 +33,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
         Assert.Empty(cluster.Recording.Violations());
     }
 
-    [Fact]
+    [Fact, FullTier]
     public async Task A_frozen_leader_is_none_that_has_ended()
     {
         await using var cluster = await Cluster.StartAsync("file", s_lease);

@@ -32,8 +32,8 @@ public sealed class ShopTests : IAsyncLifetime
         File.Delete(_journal);
     }
 
-    [Theory]
-    [InlineData(Shop.Redis, Traits = ["Run", "all"])]
+    [Theory, FullTier]
+    [InlineData(Shop.Redis)]
     [InlineData(Shop.Postgres)]
     public async Task A_nightly_job_survives_a_kill_a_stop_a_freeze_and_a_restart_of_the_store_and_only_interrupted_runs_run_again(string store)
     {

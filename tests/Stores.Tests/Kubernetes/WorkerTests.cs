@@ -46,7 +46,7 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
         await second.LeadsAsync();
     }
 
-    [Fact]
+    [Fact, FullTier]
     public async Task A_leader_of_this_machine_that_is_killed_is_replaced_before_its_lease_ends()
     {
         await using var first = new WorkerProcess(Flags("n1", "admin", "60s"));

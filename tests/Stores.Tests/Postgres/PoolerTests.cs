@@ -81,6 +81,22 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
+    public async Task A_refused_node_stays_unhealthy_although_its_heartbeats_succeed_and_recovers_in_session_mode()
+    {
+        await using var pooler = await PgBouncer.StartAsync(Server, "transaction");
+        var options = new ElectionOptions { LeaseDuration = TestLeases.Short, NodeTimeout = TestLeases.Short * 1.5 };
+        await using var node = new Candidate(Election, NewStore(pooler.ConnectionString, behindSessionPooler: true), options);
+        await node.StartAsync();
+        await Until(() => node is { Members.Count: 1, StoreTrouble: not null }, "the node is listed and refused");
+        var listed = node.Members[0];
+        await Until(() => node.Members[0] != listed, "the next heartbeat succeeds");
+        Assert.Contains("the pooler shares server sessions", node.StoreTrouble, StringComparison.Ordinal);
+
+        await pooler.ReconfigureAsync("session");
+        await Until(() => node is { IsLeader: true, StoreTrouble: null }, "the node leads");
+    }
+
+    [Fact]
     public async Task UsePostgres_elects_in_a_separate_schema_behind_a_session_pooler()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");

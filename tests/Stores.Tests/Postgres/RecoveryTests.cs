@@ -77,7 +77,7 @@ public sealed class RecoveryTests : RecoveryFacts
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(true, Traits = ["Run", "all"])]
     public async Task A_term_is_on_disk_before_it_counts_where_another_would_not_be_outlasted_or_have_its_number(bool notByDefault)
     {
         if (notByDefault)

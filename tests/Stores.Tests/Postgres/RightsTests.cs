@@ -42,6 +42,15 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
+    public async Task The_error_for_a_schema_that_the_user_may_not_create_ends_with_statements_that_fix_it()
+    {
+        var store = Keep(new PostgresStore(AsRole(), Clock) { Schema = "missing" });
+        var refused = await Refused(store);
+        await OwnerAsync(refused[refused.IndexOf("CREATE SCHEMA", StringComparison.Ordinal)..]);
+        await Acquire(store, Stand("node-1"));
+    }
+
+    [Fact]
     public async Task Rights_on_the_tables_alone_are_enough()
     {
         var owner = NewStore(AsOwner());
@@ -97,7 +106,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
         Assert.Contains(says, await Refused(NewStore(AsRole())), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, FullTier]
     public async Task Time_limits_of_the_user_neither_end_a_wait_nor_a_term_nor_presence()
     {
         await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");

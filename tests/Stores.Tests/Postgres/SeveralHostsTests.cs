@@ -43,7 +43,11 @@ public sealed class SeveralHostsTests : HarmedServerFacts
         Assert.False(isFollower && leader.IsLeader);
         await store.WriteAsync(node.Leadership!.Term, "key", "value", Ending).AsTask().WaitAsync(Bound);
         Assert.Equal("value", await standby.QueryAsync("SELECT value FROM election_ledger WHERE key = 'key'"));
+
+        // The old primary resumes without being demoted, and a new process lists it first.
         Server.Continue();
+        var later = NewStore($"{Server.ConnectionString};Host=127.0.0.1:{Server.Port},127.0.0.1:{standby.Port}");
+        Assert.Equal("value", (await later.ReadAsync(Election, "key", Ending))["key"]);
     }
 
     [Fact, FullTier]

@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Tests.Postgres;
 public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server), IClassFixture<PostgresServer>
 {
     [Theory]
-    [InlineData("Keepalive=1;Command Timeout=3")]
+    [InlineData("Keepalive=1;Command Timeout=3", Traits = ["Run", "all"])]
     [InlineData("Pooling=true;Minimum Pool Size=1;Multiplexing=true")]
     [InlineData("Max Auto Prepare=20;Enlist=true;Options=-c idle_session_timeout=3000 -c statement_timeout=3000 -c lock_timeout=3000")]
     public async Task Nothing_of_the_users_string_keeps_a_silent_session_nor_ends_it_early(string more)
@@ -54,7 +54,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server),
         await Acquire(NewStore(), Stand("node-2", lease));
     }
 
-    [Fact]
+    [Fact, FullTier]
     public async Task A_flood_of_notifications_does_not_keep_the_seat_of_a_frozen_leader()
     {
         var lease = TestLeases.Short;

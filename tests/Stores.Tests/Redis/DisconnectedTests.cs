@@ -26,7 +26,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1), watch.Elapsed, "The failover after a kill");
     }
 
-    [Fact]
+    [Fact, FullTier]
     public async Task A_frozen_leader_is_replaced_only_after_its_lease_expires()
     {
         var lease = TimeSpan.FromSeconds(10);

@@ -32,7 +32,6 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(RestartTests),
         nameof(FaultsOnPostgres),
         nameof(FaultsOnQuorum),
-        nameof(ShopTests),
         nameof(FaultsOnKubernetes),
         nameof(DeadLeaderTests),
         nameof(FaultsOnEtcd),

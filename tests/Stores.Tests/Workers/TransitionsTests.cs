@@ -18,7 +18,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     private static readonly string[] Order = ["silence", "drain", "release", "grant", "first job"];
 
     [Theory]
-    [InlineData("redis", "died")]
+    [InlineData("redis", "died", Traits = ["Run", "all"])]
     [InlineData("redis", "disconnected", Traits = ["Run", "all"])]
     [InlineData("redis", "expired", Traits = ["Run", "all"])]
     [InlineData("postgres", "expired")]

@@ -76,8 +76,8 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         Assert.Equal((200, "Healthy\n"), await worker.GetAsync("/health"));
     }
 
-    [Theory]
-    [InlineData("redis", Traits = ["Run", "all"])]
+    [Theory, FullTier]
+    [InlineData("redis")]
     [InlineData("postgres")]
     public async Task A_frozen_server_does_not_keep_a_leader_that_is_told_to_stop(string store)
     {
