@@ -117,7 +117,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     internal long EndedAtTimestamp => _window.EndedAt!.Value;
 
     /// <summary>What this node had seen of the seat when it was granted it.</summary>
-    internal Succession Succession { get; init; } = new();
+    internal Succession Succession { get; set; } = Succession.None;
 
     /// <summary>Why the work was told to stop; null while it was not. The end may come for another reason.</summary>
     internal LossReason? ToldToStopBecause => Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;

@@ -3,6 +3,8 @@ namespace AspireElection.History;
 /// <summary>What a node had seen of the seat when it was granted it, by its own clock alone.</summary>
 internal sealed record Succession
 {
+    public static Succession None { get; } = new();
+
     /// <summary>Who was last seen to lead; null when this node has seen nobody.</summary>
     public Leader? Previous { get; init; }
 

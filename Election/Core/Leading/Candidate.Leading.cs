@@ -1,3 +1,4 @@
+using AspireElection.History;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -88,6 +89,9 @@ public sealed partial class Candidate
             ElectionLog.BecameLeader(Logger, Id.NodeId, Election, leadership.Token);
         }
 
+        // Only leader work records the history. A process with thousands of bare elections need not keep this for each.
+        if (_work is null && _whileLeading.Count == 0)
+            leadership.Succession = Succession.None;
         _heartbeat.Refresh();
         return leaderLoop;
     }

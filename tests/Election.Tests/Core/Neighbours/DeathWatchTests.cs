@@ -72,6 +72,7 @@ public sealed class DeathWatchTests : IDisposable
         await using var store = new FileStore(folder.Path, BootClock.Instance);
         var held = await store.AcquireAsync(new Candidacy("jobs", new CandidateId("node-1", _life + _life), TimeSpan.FromMinutes(1)), default);
         await using var next = new Candidate("jobs", store, new ElectionOptions { NodeId = "node-2" });
+        next.AddWork(_ => Task.CompletedTask);
         await next.StartAsync();
         using var watching = await _socket.AcceptAsync().WaitAsync(TimeSpan.FromSeconds(20));
         if (ended is not null)
