@@ -46,7 +46,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     public DateTimeOffset Since { get; }
 
     /// <summary>How long the election was without a leader before, as far as this node could see; null when it could not.</summary>
-    public TimeSpan? LeaderlessBefore => Succession.Leaderless;
+    public TimeSpan? LeaderlessBefore { get; internal init; }
 
     /// <summary>
     /// Whether this node still leads: worked out now, from one read of a clock that goes on in a suspend, without
@@ -111,13 +111,16 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     void IDeadline.EndOnTime() => End(LossReason.Expired);
 
     /// <summary>For how long this node leads.</summary>
-    internal TimeSpan Age => _clock.GetElapsedTime(Succession.LeadsAt);
+    internal TimeSpan Age => _clock.GetElapsedTime(StartedAt);
+
+    /// <summary>When this node began to lead, as a timestamp.</summary>
+    internal long StartedAt { get; init; }
 
     /// <summary>When trust in it ended, as a timestamp; not before it has.</summary>
     internal long EndedAtTimestamp => _window.EndedAt!.Value;
 
-    /// <summary>What this node had seen of the seat when it was granted it.</summary>
-    internal Succession Succession { get; set; } = Succession.None;
+    /// <summary>What this node had seen of the seat when it was granted it. Kept only for the history, which is leader work.</summary>
+    internal Succession Succession { get; init; } = Succession.None;
 
     /// <summary>Why the work was told to stop; null while it was not. The end may come for another reason.</summary>
     internal LossReason? ToldToStopBecause => Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;

@@ -57,9 +57,13 @@ public sealed partial class Candidate
     private async Task<LeaderLoop?> BeginAsync(Grant grant)
     {
         var window = new TrustWindow(Clock, grant.AnchoredAt + Times.Trust.ToTicksOf(Clock));
+        var succession = SuccessionAt(grant);
         var leadership = new Leadership(grant.Term, Clock.GetUtcNow(), window, Clock, _with.Threads, this)
         {
-            Succession = SuccessionAt(grant),
+            StartedAt = succession.LeadsAt,
+            LeaderlessBefore = succession.Leaderless,
+            // A process with thousands of elections without work need not keep this for each.
+            Succession = _work is null && _whileLeading.Count == 0 ? Succession.None : succession,
         };
         var leaderLoop = new LeaderLoop(_with, leadership, grant);
         if (_campaign.Stops || !leadership.IsTrusted)
@@ -85,13 +89,10 @@ public sealed partial class Candidate
         await Task.Yield();
         if (leadership.EndedBecause is null)
         {
-            _with.Telemetry.BecameLeader(leadership);
+            _with.Telemetry.BecameLeader(leadership, succession);
             ElectionLog.BecameLeader(Logger, Id.NodeId, Election, leadership.Token);
         }
 
-        // Only leader work records the history. A process with thousands of bare elections need not keep this for each.
-        if (_work is null && _whileLeading.Count == 0)
-            leadership.Succession = Succession.None;
         _heartbeat.Refresh();
         return leaderLoop;
     }

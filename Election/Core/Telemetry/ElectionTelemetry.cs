@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using System.Text;
+using AspireElection.History;
 
 namespace AspireElection.Telemetry;
 
@@ -128,9 +129,8 @@ public sealed class ElectionTelemetry
 
     internal void RenewalEnded(TimeSpan duration, Exception? error) => Record(RenewalDuration, duration, With(error));
 
-    internal void BecameLeader(Leadership held)
+    internal void BecameLeader(Leadership held, Succession seen)
     {
-        var seen = held.Succession;
         Count(Transitions, With("reason", "elected"));
         if (seen.Leaderless is { } gap)
             Record(LeaderlessDuration, gap, Tags(_tellsElections));
