@@ -119,7 +119,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// <summary>When trust in it ended, as a timestamp; not before it has.</summary>
     internal long EndedAtTimestamp => _window.EndedAt!.Value;
 
-    /// <summary>What this node had seen of the seat when it was granted it. Kept only for the history, which is leader work.</summary>
+    /// <summary>What this node knew of the previous term. Empty if it has no leader work to record the history.</summary>
     internal Succession Succession { get; init; } = Succession.None;
 
     /// <summary>Why the work was told to stop; null while it was not. The end may come for another reason.</summary>
