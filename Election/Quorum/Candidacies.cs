@@ -3,24 +3,24 @@ using AspireElection.Stores.Quorum.Replicated;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>A candidacy that waits at this peer.</summary>
+/// <summary>A candidacy that is waiting for leadership at this peer.</summary>
 internal sealed class WaitingCandidacy(Candidacy candidacy)
 {
     public Candidacy Candidacy => candidacy;
 
     public TaskCompletionSource<Grant> Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>It was cancelled, or granted: it does not stand any more.</summary>
+    /// <summary>Whether the candidacy was granted, canceled or failed, and so no longer campaigns.</summary>
     public bool IsOver => Granted.Task.IsCompleted;
 
-    /// <summary>What it told the protocol when it stood; null before.</summary>
+    /// <summary>The bid submitted to Raft for this candidacy; null until it first campaigns.</summary>
     public Bid? Bid { get; set; }
 }
 
-/// <summary>Those who wait at one peer, of which the best stands for it.</summary>
+/// <summary>The candidacies waiting at one peer. The peer campaigns on behalf of the highest-ranked one.</summary>
 internal sealed class Candidacies(TimeProvider clock)
 {
-    /// <summary>In the order of their arrival.</summary>
+    /// <summary>The waiting candidacies in order of arrival.</summary>
     private readonly List<WaitingCandidacy> _waiting = [];
 
     public int Count => _waiting.Count(w => !w.IsOver);
@@ -35,11 +35,12 @@ internal sealed class Candidacies(TimeProvider clock)
     }
 
     /// <summary>
-    /// The best that may stand now: priority, then node id, then arrival. Who knows of a later term than this peer does
-    /// waits for the end that it was told: all that this peer had may have been lost.
+    /// Returns the best candidacy that may campaign now, ranked by priority, node id and arrival. A candidacy that has
+    /// observed a later term than this peer waits until that term's lease expires, because this peer may have lost its
+    /// state.
     /// </summary>
-    /// <param name="term">The latest term of this peer.</param>
-    /// <param name="lookAt">When somebody else may stand.</param>
+    /// <param name="term">This peer's current term.</param>
+    /// <param name="lookAt">The earliest timestamp at which a deferred candidacy may campaign.</param>
     public WaitingCandidacy? Best(long term, out long lookAt)
     {
         _waiting.RemoveAll(w => w.IsOver);
@@ -56,7 +57,7 @@ internal sealed class Candidacies(TimeProvider clock)
         return best;
     }
 
-    /// <summary>Takes the one that has been granted the seat off the list; null when it has left meanwhile.</summary>
+    /// <summary>Removes and returns the candidacy that was elected, or null if it has since withdrawn.</summary>
     public WaitingCandidacy? Take(Holder holder)
     {
         var index = _waiting.FindIndex(w => w.Candidacy.Id == holder.Id && !w.IsOver);

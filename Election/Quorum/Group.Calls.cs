@@ -3,10 +3,10 @@ using AspireElection.Stores.Quorum.Replicated;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <content>How calls from outside reach the loop, and what ends those that wait.</content>
+/// <content>Posts calls to the Raft loop and completes the pending ones.</content>
 internal sealed partial class Group
 {
-    /// <summary>When unconfirmed reads, or the end of the lease that observers were told, are to be looked at.</summary>
+    /// <summary>The next timestamp at which unconfirmed reads are retried or the published lease expires.</summary>
     private long NextLook => Math.Min(
         _reads.Count > 0 ? ToTimestamp(_readRoundAt + ReadRoundLimit) : long.MaxValue,
         _toldUntil > TimeSpan.Zero ? ToTimestamp(_toldUntil) : long.MaxValue);
@@ -17,7 +17,7 @@ internal sealed partial class Group
             Promised(round.Term, round.SentAt + round.Lease);
         if (_renewals.Remove(round.Round, out var renewal))
             renewal.TrySetResult(RenewAnswer.Renewed);
-        // A later round than the one that was begun for them says as much.
+        // A round later than the one started for these reads confirms them too.
         if (_reads.Count == 0 || round.Round < _readRound)
             return;
         foreach (var read in _reads)
@@ -33,12 +33,12 @@ internal sealed partial class Group
             _lost = _held;
         if (_held?.Term == lost.Term)
             _held = null;
-        // It asks, and is told, at once rather than with its next renewal.
+        // Renew immediately so that the deposed leader learns of the loss before its next scheduled renewal.
         deposed?.RenewNow();
         foreach (var renewal in _renewals.Values)
             renewal.TrySetResult(RenewAnswer.Lost);
         _renewals.Clear();
-        // However the term ended: what was sent before may yet be committed by the next leader.
+        // The outcome is unknown however the term ended: the next leader may still commit entries already sent.
         foreach (var (_, answer) in _proposals.Values)
             answer.TrySetResult(LedgerAnswer.Unknown);
         _proposals.Clear();
@@ -86,7 +86,7 @@ internal sealed partial class Group
         if (!TryPost(run, fail))
         {
             ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(QuorumStore));
-            throw new StoreUnavailableException($"quorum: too many calls of election '{_election}' wait");
+            throw new StoreUnavailableException($"quorum: election '{_election}' has too many pending calls; retry later");
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed partial class Group
         return true;
     }
 
-    /// <summary>Takes away what was cancelled, so that what is never answered does not pile up.</summary>
+    /// <summary>Removes canceled calls so that calls that never get a response do not accumulate.</summary>
     private static void Prune<T>(Dictionary<long, T> pending, Func<T, Task> task)
     {
         foreach (var over in pending.Where(p => task(p.Value).IsCompleted).Select(p => p.Key).ToList())

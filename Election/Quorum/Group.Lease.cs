@@ -1,17 +1,17 @@
 namespace AspireElection.Stores.Quorum;
 
-/// <content>Acquire, renew and release for the candidates of this peer.</content>
+/// <content>Acquires, renews and releases the lease for this peer's candidates.</content>
 internal sealed partial class Group
 {
     private readonly Dictionary<long, TaskCompletionSource<RenewAnswer>> _renewals = [];
     private readonly List<TaskCompletionSource<bool>> _releases = [];
     private (long Term, CandidateId Candidate)? _held;
 
-    /// <summary>Held until another peer's higher term took it.</summary>
+    /// <summary>The last term that this peer held and lost without releasing it.</summary>
     private (long Term, CandidateId Candidate)? _lost;
     private Candidacy? _holder;
 
-    /// <summary>Waits in line at this peer.</summary>
+    /// <summary>Queues the candidacy at this peer and waits until it is elected.</summary>
     public async Task<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -25,7 +25,7 @@ internal sealed partial class Group
         }
         catch (OperationCanceledException)
         {
-            // The loop looks who stands instead.
+            // Wake the loop so that it selects another candidacy.
             TryPost(static () => { }, static _ => { });
             throw;
         }
@@ -34,23 +34,26 @@ internal sealed partial class Group
     private void Add(WaitingCandidacy waiting)
     {
         _candidacies.Add(waiting);
-        // Who stands again does not know of the term that it holds, or believes in it no more: its own orphan.
+        // A candidate that campaigns again either never learned of its term or has stepped down, so that term is
+        // orphaned and can be released.
         if (_held is { } held && held.Candidate == waiting.Candidacy.Id)
             _raft.Transfer(Now, held.Term);
         if (_lost is { } lost && lost.Candidate == waiting.Candidacy.Id)
             _raft.Disown(Now, lost.Term);
     }
 
-    /// <summary>How many stand in line at this peer.</summary>
+    /// <summary>Returns the number of candidacies waiting at this peer.</summary>
     public Task<int> WaitingAsync(CancellationToken cancellationToken) =>
         CallAsync<int>(answer => answer.TrySetResult(_candidacies.Count), cancellationToken);
 
-    /// <summary>Lost also while the term is being given back: whoever asks must not believe any more.</summary>
+    /// <summary>
+    /// Renews the lease. Reports it as lost while the term is being released, so that the caller steps down.
+    /// </summary>
     public Task<RenewAnswer> RenewAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) =>
         CallAsync<RenewAnswer>(answer =>
         {
-            // Nobody waits for it any more: while the disk stood still, several may have been given up. Each would bind the voters for
-            // a lease from now on to a leader who trusts no longer.
+            // Skip abandoned renewals, which can queue up while the disk stalls. Each would bind the voters for another
+            // lease duration to a leader that has already stepped down.
             if (answer.Task.IsCompleted)
                 return;
             var round = _held == (term.Token, term.Candidate) ? _raft.Beat(Now, term.Token, lease) : 0;
@@ -64,7 +67,7 @@ internal sealed partial class Group
             _renewals[round] = answer;
         }, cancellationToken);
 
-    /// <summary>Gives the seat back; done when it is free or handed over.</summary>
+    /// <summary>Releases the lease. Completes when the lease is free or leadership has been transferred.</summary>
     public Task ReleaseAsync(Term term, CancellationToken cancellationToken) => CallAsync<bool>(answer =>
     {
         if (_held != (term.Token, term.Candidate) || !_raft.Transfer(Now, term.Token))

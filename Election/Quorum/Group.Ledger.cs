@@ -3,21 +3,24 @@ using AspireElection.Stores.Quorum.Replicated;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <content>Writes, which wait for their commit, and reads, which wait until a majority confirms the leader.</content>
+/// <content>Ledger writes, which wait for their commit, and reads, which wait until a majority confirms the
+/// leader.</content>
 internal sealed partial class Group
 {
-    /// <summary>A confirmation that was lost is asked for again.</summary>
+    /// <summary>How long reads wait for a confirmation before another heartbeat round is sent.</summary>
     private static readonly TimeSpan ReadRoundLimit = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<long, (long Term, TaskCompletionSource<LedgerAnswer> Answer)> _proposals = [];
     private List<Reading> _reads = [];
     private List<Reading> _nextReads = [];
 
-    /// <summary>The first round that was begun for <see cref="_reads"/>.</summary>
+    /// <summary>The first heartbeat round started for <see cref="_reads"/>.</summary>
     private long _readRound;
     private TimeSpan _readRoundAt;
 
-    /// <summary>Writes where this peer leads the very term; else says who does.</summary>
+    /// <summary>
+    /// Proposes a write if this peer leads the given term; otherwise rejects it as stale or redirects to the leader.
+    /// </summary>
     public Task<LedgerAnswer> WriteAsync(Term term, LedgerCommand command, CancellationToken cancellationToken) =>
         CallAsync<LedgerAnswer>(answer =>
         {
@@ -31,7 +34,7 @@ internal sealed partial class Group
                 Follow(_raft.Propose(Now, term.Token, command.ToBytes()), term.Token, answer);
         }, cancellationToken);
 
-    /// <summary>Lets a peer stand and vote, where this one leads.</summary>
+    /// <summary>Promotes a peer to voter if this peer is the leader; otherwise redirects to the leader.</summary>
     public Task<LedgerAnswer> MakeEligibleAsync(string peer, CancellationToken cancellationToken) =>
         CallAsync<LedgerAnswer>(answer =>
         {
@@ -41,7 +44,10 @@ internal sealed partial class Group
                 answer.TrySetResult(LedgerAnswer.Elsewhere(Elsewhere));
         }, cancellationToken);
 
-    /// <summary>Reads where this peer leads, once a majority has confirmed that it does; else says who does.</summary>
+    /// <summary>
+    /// Reads once a majority has confirmed that this peer is the leader (ReadIndex). A follower redirects to the
+    /// leader.
+    /// </summary>
     public Task<LedgerAnswer> ReadAsync(LedgerQuery query, CancellationToken cancellationToken) =>
         CallAsync<LedgerAnswer>(answer =>
         {
@@ -56,7 +62,10 @@ internal sealed partial class Group
                 StartReadRounds();
         }, cancellationToken);
 
-    /// <summary>What this peer knows for certain and how far its log goes: for a read while nobody leads.</summary>
+    /// <summary>
+    /// Returns this peer's last log position and, if its whole log is committed, the query result. Used for reads while
+    /// there is no leader.
+    /// </summary>
     public Task<PeerKnowledge> KnowledgeAsync(LedgerQuery query, CancellationToken cancellationToken) =>
         CallAsync<PeerKnowledge>(answer => answer.TrySetResult(new PeerKnowledge(
             _log.LastTerm,
@@ -66,7 +75,7 @@ internal sealed partial class Group
 
     private string? Elsewhere => _raft.Leader == _peers.Self ? null : _raft.Leader;
 
-    /// <summary>A later term has begun, or this one was given back.</summary>
+    /// <summary>Whether a later term has started or this term is being released.</summary>
     private bool IsOver(Term term) => term.Token < Math.Max(_raft.Term, _state.Term) || (_raft.Term == term.Token && _raft.Leader == _peers.Self);
 
     private void Follow(Proposal proposal, long term, TaskCompletionSource<LedgerAnswer> answer)
@@ -87,7 +96,9 @@ internal sealed partial class Group
             proposal.Answer.TrySetResult(proposal.Term == entry.Term ? LedgerAnswer.Done : LedgerAnswer.Stale);
     }
 
-    /// <summary>All that came meanwhile are answered by one round, which begins after they were asked.</summary>
+    /// <summary>
+    /// Batches the queued reads into one heartbeat round, which starts after all of them were requested.
+    /// </summary>
     private void StartReadRounds()
     {
         _reads = [.. _nextReads.Where(r => !r.Answer.Task.IsCompleted)];
@@ -106,8 +117,8 @@ internal sealed partial class Group
     }
 
     /// <summary>
-    /// Asks for the confirmation again. What began before stays good, where a round takes longer than this: to wait for
-    /// the newest alone would be to wait for ever.
+    /// Sends another heartbeat round for unconfirmed reads. Earlier rounds remain valid; otherwise reads would never
+    /// complete when a round trip takes longer than the retry interval.
     /// </summary>
     private void LookAgain()
     {

@@ -7,19 +7,22 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>
-/// One election at this peer: a loop of its own, which alone touches the protocol's state, stores what has to be stored
-/// before anything that follows from it is sent, and tells those who wait.
+/// The Raft group of one election at this peer. A dedicated loop owns the Raft state, persists changes before it sends
+/// the messages that depend on them, and completes pending calls.
 /// </summary>
 /// <remarks>
-/// A disk that fails ends the loop as a crash would: what was not stored was not said. It begins anew from the disk after
-/// a while; until then every call says what is wrong.
+/// A disk failure is handled like a crash: nothing that was not persisted has been sent. After a delay the loop
+/// restarts from the state on disk; until then every call fails with the error.
 /// </remarks>
 internal sealed partial class Group : IAsyncDisposable
 {
-    /// <summary>Calls and messages that wait for the loop.</summary>
+    /// <summary>The maximum number of calls and messages queued for the loop.</summary>
     private const int MostWork = 4096;
 
-    /// <summary>So many entries, or characters of them, and a snapshot takes their place.</summary>
+    /// <summary>
+    /// The log is compacted into a snapshot after this many entries, or after <see cref="SizePerSnapshot"/> bytes of
+    /// entry data.
+    /// </summary>
     private const int EntriesPerSnapshot = 1000;
     private const int SizePerSnapshot = 1024 * 1024;
 
@@ -71,12 +74,14 @@ internal sealed partial class Group : IAsyncDisposable
         _running = Apart.Start(RunAsync);
     }
 
-    /// <summary>Who may stand and vote, as this peer knows it.</summary>
+    /// <summary>The voters (peers that may campaign and vote) as known to this peer.</summary>
     public IReadOnlyCollection<string> Eligible => _eligible;
 
     private TimeSpan Now => _clock.GetElapsedTime(_origin);
 
-    /// <summary>A message of another peer. Dropped when too many wait: whoever sent it will say it again.</summary>
+    /// <summary>
+    /// Queues a message from another peer. Drops it if the queue is full, because the sender retries.
+    /// </summary>
     public void Hear(RaftMessage message)
     {
         if (_trouble is null)
@@ -103,7 +108,7 @@ internal sealed partial class Group : IAsyncDisposable
             }
             catch (Exception failure)
             {
-                // Whatever it was: a loop that ended without a word would leave every caller waiting.
+                // Catch every exception: if the loop exited silently, all callers would wait forever.
                 Fail(failure as StoreUnavailableException ?? new StoreUnavailableException(
                     failure is IOException or UnauthorizedAccessException
                         ? $"quorum: the log '{_path}' cannot be written: {failure.Message.ReplaceLineEndings(" ")}"
@@ -159,7 +164,7 @@ internal sealed partial class Group : IAsyncDisposable
         Settle();
     }
 
-    /// <summary>Does what the protocol asks for until it asks for nothing more.</summary>
+    /// <summary>Processes <see cref="Ready"/> batches until Raft has no more work.</summary>
     private void Settle()
     {
         do
@@ -168,7 +173,7 @@ internal sealed partial class Group : IAsyncDisposable
                 Do(ready);
         }
         while (StandForBest());
-        // All that the leader brought is stored by now.
+        // Everything received from the leader has been persisted by now.
         if (_log.Forgotten && !_raft.HasForgotten)
             _log.BroughtUpToDate();
         if (!_raft.Eligible.SequenceEqual(_eligible))
@@ -237,8 +242,8 @@ internal sealed partial class Group : IAsyncDisposable
         }
     }
 
-    /// <summary>The best that waits here stands for this peer.</summary>
-    /// <returns>Whether the protocol was told something new.</returns>
+    /// <summary>Campaigns on behalf of the best candidacy waiting at this peer.</summary>
+    /// <returns>Whether the bid submitted to Raft changed.</returns>
     private bool StandForBest()
     {
         var best = _candidacies.Best(_raft.Term, out _lookAt);
@@ -255,7 +260,7 @@ internal sealed partial class Group : IAsyncDisposable
 
     private void Grant(Elected elected)
     {
-        // The protocol stands for nobody now; who else waits here stands anew.
+        // Winning clears the bid in Raft, so the next waiting candidacy must be submitted again.
         _stood = null;
         var holder = Holder.Parse(elected.Holder)!;
         if (_candidacies.Take(holder) is { } waiting &&
@@ -266,11 +271,11 @@ internal sealed partial class Group : IAsyncDisposable
             return;
         }
 
-        // It left the line while it was being elected: nobody may be kept from the seat for that.
+        // The candidacy withdrew during the election. Release the term so that other candidates are not blocked.
         _raft.Transfer(Now, elected.Term);
     }
 
-    /// <summary>Everybody who waits is told; nothing that the protocol knew is used any more.</summary>
+    /// <summary>Records the error and fails all pending calls. The in-memory Raft state is not used again.</summary>
     private void Fail(StoreUnavailableException trouble)
     {
         _trouble = trouble;

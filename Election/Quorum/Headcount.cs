@@ -1,6 +1,9 @@
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Who has answered one question, and whether that is a majority of those that may vote. Who asks counts as one that has.</summary>
+/// <summary>
+/// Tracks which peers responded to one request and whether they form a majority of the voters. The requesting peer
+/// counts as having responded.
+/// </summary>
 internal sealed class Headcount(string self, IReadOnlyCollection<string> voters)
 {
     private readonly HashSet<string> _answered = [self];
@@ -13,7 +16,7 @@ internal sealed class Headcount(string self, IReadOnlyCollection<string> voters)
 
     public IEnumerable<string> Silent => Voters.Except(_answered).Order(StringComparer.Ordinal);
 
-    /// <summary>For people, where it is none.</summary>
+    /// <summary>The error message to use when there is no majority.</summary>
     public string NoMajority => $"quorum: no majority: {Reached} of {Voters.Count} peers reachable";
 
     public void Add(string peer) => _answered.Add(peer);

@@ -2,9 +2,9 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What a member last said of itself, or that it left.</summary>
-/// <param name="Member">As it said, with its times by its own peer's clock.</param>
-/// <param name="Gone">It left or was removed; a later heartbeat brings it back.</param>
+/// <summary>A member's latest heartbeat, or a tombstone if it has left.</summary>
+/// <param name="Member">The member as it reported itself, with times from its own peer's clock.</param>
+/// <param name="Gone">Whether the member left or was removed. A later heartbeat adds it again.</param>
 internal sealed record MemberRow(Member Member, bool Gone)
 {
     public void Write(BinaryWriter writer)

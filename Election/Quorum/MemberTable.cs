@@ -4,34 +4,36 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>
-/// The members of one election as one peer knows them. Peers tell each other their tables; of two rows of one member the
-/// one with the later heartbeat counts, and of equals the one that says that it is gone.
+/// The members of one election as known to one peer. Peers exchange their tables; when two rows describe the same
+/// member, the later heartbeat wins, and a tombstone wins a tie.
 /// </summary>
 internal sealed class MemberTable(string election, TimeProvider clock)
 {
-    /// <summary>More than that are no nodes but a mistake; the rest is not listed.</summary>
+    /// <summary>
+    /// The maximum number of rows. More than this indicates an error, and further members are not listed.
+    /// </summary>
     private const int Most = 10_000;
 
-    /// <summary>How long it is remembered that a member is gone; by then every peer that lives has been told.</summary>
+    /// <summary>How long a tombstone is kept. Every live peer has received it by then.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// Who is gone and not known here is only taken up while it was heard of lately. Else peers whose memories end one
-    /// after the other would remind each other of it for ever.
+    /// A tombstone for an unknown member is accepted only if its last heartbeat is more recent than this. Otherwise
+    /// peers whose tombstones expire at different times would pass it back and forth forever.
     /// </summary>
     private static readonly TimeSpan Heard = Remembered * 2;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<CandidateId, (MemberRow Row, long HeardAt)> _rows = [];
 
-    /// <summary>A member of this peer's own process says that it is here.</summary>
+    /// <summary>Records a heartbeat from a member in this peer's process.</summary>
     public void Beat(Member self)
     {
         lock (_gate)
         {
             var now = clock.GetUtcNow();
             var known = _rows.TryGetValue(self.Id, out var before) ? before.Row : null;
-            // Also on a clock that was set back: what is told later has to count.
+            // A later heartbeat must win even if the clock was set back.
             var at = known is not null && known.Member.LastHeartbeat >= now ? known.Member.LastHeartbeat.AddTicks(10) : now;
             Put(new MemberRow(self with { Joined = known is { Gone: false } ? known.Member.Joined : at, LastHeartbeat = at }, Gone: false));
         }
@@ -75,7 +77,7 @@ internal sealed class MemberTable(string election, TimeProvider clock)
         }
     }
 
-    /// <summary>All rows, those of members that are gone included.</summary>
+    /// <summary>Returns all rows, including tombstones that have not expired.</summary>
     public IReadOnlyList<MemberRow> Rows()
     {
         lock (_gate)
@@ -97,7 +99,7 @@ internal sealed class MemberTable(string election, TimeProvider clock)
 
     public byte[] ToBytes() => Bytes.Write(w => w.WriteList(Rows(), row => row.Write(w)));
 
-    /// <summary>Merges the table that another peer sent; false where it is none.</summary>
+    /// <summary>Merges a table received from another peer. Returns false if the bytes are malformed.</summary>
     public bool TryMerge(byte[] bytes)
     {
         if (Bytes.TryRead(bytes, r => r.ReadList(() => MemberRow.Read(r, election))) is not { } rows)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>The peers as this one knows them: a fixed list, of which it is one itself.</summary>
+/// <summary>The fixed list of peers in the cluster, including this one.</summary>
 internal sealed class PeerList
 {
     public PeerList(string self, IReadOnlyDictionary<string, Uri> peers, IReadOnlyCollection<string> initial)
@@ -19,15 +19,15 @@ internal sealed class PeerList
 
     public IReadOnlyDictionary<string, Uri> Others { get; }
 
-    /// <summary>All ids, this one's among them, in ordinal order.</summary>
+    /// <summary>All peer ids, including this peer's, in ordinal order.</summary>
     public IReadOnlyList<string> All { get; }
 
-    /// <summary>Who may stand and vote from the start.</summary>
+    /// <summary>The initial voters: the peers that may campaign and vote from the start.</summary>
     public IReadOnlyList<string> Initial { get; }
 
     /// <summary>
-    /// Of ids and initial leaders. Peers of different lists count different majorities, two of which need not have a
-    /// peer in common; addresses may differ, because a peer may be reached in several ways.
+    /// A hash of the peer ids and the initial voters. Peers with different lists could form majorities that do not
+    /// overlap. Addresses are excluded because a peer may be reachable in several ways.
     /// </summary>
     public byte[] Fingerprint { get; }
 }

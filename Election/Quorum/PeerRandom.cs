@@ -2,9 +2,9 @@ using System.Security.Cryptography;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Peers must not draw the same numbers, whenever they are started.</summary>
+/// <summary>Creates independently seeded generators, so that peers started together draw different timeouts.</summary>
 internal static class PeerRandom
 {
-    /// <summary>For one loop alone: it is not safe for use by several threads.</summary>
+    /// <summary>Creates a generator for a single loop. It is not thread-safe.</summary>
     public static Random New() => new(RandomNumberGenerator.GetInt32(int.MaxValue));
 }

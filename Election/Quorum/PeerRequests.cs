@@ -3,13 +3,15 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Asks peers and waits for their answers, each for a bounded time.</summary>
+/// <summary>Sends requests to peers and awaits their responses, each with a timeout.</summary>
 internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<string, byte[]> send)
 {
     private readonly ConcurrentDictionary<long, (string Peer, TaskCompletionSource<byte[]?> Answer)> _pending = new();
     private long _last;
 
-    /// <summary>The answer; null where none came in time, or the peer could not give one.</summary>
+    /// <summary>
+    /// Sends a request and returns the response, or null if it timed out or the peer could not serve it.
+    /// </summary>
     public async Task<byte[]?> AskAsync(
         string peer, string election, Question question, byte[] body, TimeSpan limit, CancellationToken cancellationToken)
     {
@@ -32,8 +34,8 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
     }
 
     /// <summary>
-    /// Asks all others at once and hands over each answer as it comes, until that is enough, or all have answered, or the time is
-    /// over.
+    /// Sends a request to all other peers concurrently and passes each response to <paramref name="isEnough"/>, until
+    /// it returns true, all peers have responded, or the timeout elapses.
     /// </summary>
     public async Task AskAllAsync(
         string election,
@@ -66,13 +68,16 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
             }
             catch (OperationCanceledException)
             {
-                // Others were quicker, or nobody waits any more.
+                // Enough peers have already responded, or the caller canceled.
                 return null;
             }
         }
     }
 
-    /// <summary>The same until a majority has answered. An answer counts where <paramref name="take"/> takes it.</summary>
+    /// <summary>
+    /// Sends a request to all other peers and waits until a majority has responded. A response counts only if
+    /// <paramref name="take"/> returns true.
+    /// </summary>
     public Task AskMajorityAsync(
         string election,
         Question question,
@@ -88,7 +93,7 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
             return count.IsMajority;
         }, cancellationToken);
 
-    /// <summary>An answer came; it counts only from the peer that was asked.</summary>
+    /// <summary>Completes a pending request if the response comes from the peer that the request was sent to.</summary>
     public void Hear(string peer, PeerMessage.Answered answered)
     {
         if (_pending.TryGetValue(answered.Number, out var pending) && pending.Peer == peer)

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>
-/// Looks at the elections of a cluster without being a peer of it: a page for people. It has the cluster's key, asks a
-/// majority, and can change nothing.
+/// A read-only client that queries a cluster's elections without being a peer, for example for a status page. It
+/// authenticates with the cluster key and reads from a majority.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class QuorumClient : IAsyncDisposable
@@ -23,11 +23,11 @@ public sealed class QuorumClient : IAsyncDisposable
     private readonly PeerConnections _connections;
     private readonly PeerRequests _requests;
 
-    /// <summary>Opens connections to all peers, now and again when they break.</summary>
-    /// <param name="peers">As on every peer.</param>
-    /// <param name="initialLeaders">As on every peer; empty for all.</param>
-    /// <param name="clusterKey">As on every peer.</param>
-    /// <param name="clock">Bounds every wait and tells the end of leases.</param>
+    /// <summary>Connects to all peers, and reconnects when a connection fails.</summary>
+    /// <param name="peers">The peer ids and addresses, as configured on every peer.</param>
+    /// <param name="initialLeaders">The initial voters, as configured on every peer; empty means all peers.</param>
+    /// <param name="clusterKey">The secret shared by all peers.</param>
+    /// <param name="clock">The clock used for timeouts and lease expiry.</param>
     public QuorumClient(
         IReadOnlyDictionary<string, Uri> peers, IReadOnlyCollection<string> initialLeaders, string clusterKey, TimeProvider clock)
     {
@@ -38,8 +38,8 @@ public sealed class QuorumClient : IAsyncDisposable
             _peers, new ClusterKey(clusterKey), clock, new QuorumReporter(NullLogger.Instance, clock), static () => false, Hear);
     }
 
-    /// <summary>The seat as a majority knows it, and each change of it; looked at four times a second.</summary>
-    /// <exception cref="StoreUnavailableException">There is no majority.</exception>
+    /// <summary>Yields the lease as known to a majority, and then each change. Polls four times per second.</summary>
+    /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         CallerContext.Leave(ObservePeersAsync(election, cancellationToken));
 
@@ -56,7 +56,7 @@ public sealed class QuorumClient : IAsyncDisposable
                 seat = seat.Newer(other);
                 return true;
             }, cancellationToken);
-            // The same lease that runs on is no news; one that was renewed is.
+            // Report a renewal, but not a lease that is merely running down.
             if (told is null || seat.Term != told.Term || seat.Released != told.Released || seat.Left > told.Left - Period / 2 ||
                 seat.Left == TimeSpan.Zero != (told.Left == TimeSpan.Zero))
             {
@@ -68,8 +68,8 @@ public sealed class QuorumClient : IAsyncDisposable
         }
     }
 
-    /// <summary>All members.</summary>
-    /// <exception cref="StoreUnavailableException">There is no majority.</exception>
+    /// <summary>Lists all members of the election.</summary>
+    /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>
     public async Task<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
@@ -78,16 +78,20 @@ public sealed class QuorumClient : IAsyncDisposable
         return members.List();
     }
 
-    /// <summary>Everything in the ledger whose key starts with <paramref name="prefix"/>.</summary>
-    /// <exception cref="StoreUnavailableException">There is no majority, or it cannot tell before somebody leads.</exception>
+    /// <summary>Reads all ledger values whose keys start with <paramref name="prefix"/>.</summary>
+    /// <exception cref="StoreUnavailableException">
+    /// No majority is reachable, or the result cannot be determined until a leader is elected.
+    /// </exception>
     public async Task<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return LedgerQuery.Values(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
     }
 
-    /// <summary>A log's entries, oldest first.</summary>
-    /// <exception cref="StoreUnavailableException">There is no majority, or it cannot tell before somebody leads.</exception>
+    /// <summary>Reads the entries of a ledger log, oldest first.</summary>
+    /// <exception cref="StoreUnavailableException">
+    /// No majority is reachable, or the result cannot be determined until a leader is elected.
+    /// </exception>
     public async Task<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
@@ -105,7 +109,7 @@ public sealed class QuorumClient : IAsyncDisposable
     {
         var body = Bytes.Write(query.Write);
         byte[]? result = null;
-        // Whoever leads answers; it has the others confirm that it does.
+        // Only the leader returns a result, after a majority has confirmed its leadership.
         await _requests.AskAllAsync(election, Question.Read, body, Limit, (_, answer) =>
             (result = LedgerAnswer.Parse(answer)?.Result) is not null, cancellationToken);
         if (result is not null)
@@ -124,7 +128,10 @@ public sealed class QuorumClient : IAsyncDisposable
             throw NoMajority(count);
     }
 
-    /// <summary>Who may vote. Peers may have been made eligible since the start: the list only grows, so the longest that is told counts.</summary>
+    /// <summary>
+    /// Returns the current voters. Peers may have been promoted since startup; voters are never removed, so the longest
+    /// reported list wins.
+    /// </summary>
     private async Task<IReadOnlyCollection<string>> VotersAsync(string election, CancellationToken cancellationToken)
     {
         if (_peers.Initial.Count == _peers.All.Count)

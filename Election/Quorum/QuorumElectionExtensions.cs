@@ -6,15 +6,18 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Lets the nodes of an election elect among themselves.</summary>
+/// <summary>Configures elections to use the quorum store, in which the nodes elect a leader among themselves.</summary>
 public static class QuorumElectionExtensions
 {
-    /// <summary>Elects by a majority of the peers, without a store outside of them.</summary>
-    /// <param name="election">The election.</param>
-    /// <param name="options">Who this peer is and who there is. The host serves <c>/quorum</c>: see <see cref="QuorumStore.ServeAsync"/>.</param>
+    /// <summary>Elects the leader by a majority of the peers, without an external store.</summary>
+    /// <param name="election">The election to configure.</param>
+    /// <param name="options">
+    /// This peer's identity and the peer list. The host must serve <c>/quorum</c>; see
+    /// <see cref="QuorumStore.ServeAsync"/>.
+    /// </param>
     /// <remarks>
-    /// What is wrong with the options ends the start of the host with an <see cref="ArgumentException"/>, a data folder that cannot be
-    /// used, or that another process has, with a <see cref="StoreUnavailableException"/>.
+    /// Host startup fails with an <see cref="ArgumentException"/> if the options are invalid, and with a
+    /// <see cref="StoreUnavailableException"/> if the data folder is unusable or in use by another process.
     /// </remarks>
     public static ElectionBuilder UseQuorum(this ElectionBuilder election, QuorumOptions options)
     {
@@ -24,7 +27,10 @@ public static class QuorumElectionExtensions
         return election.UseStore(services => services.GetRequiredService<QuorumStore>());
     }
 
-    /// <summary>Adds one peer to a host, which several elections may use; <see cref="UseQuorum"/> does it for one.</summary>
+    /// <summary>
+    /// Registers a quorum peer that several elections can share. <see cref="UseQuorum"/> calls this for a single
+    /// election.
+    /// </summary>
     public static IServiceCollection AddQuorumPeer(this IServiceCollection services, QuorumOptions options) =>
         services.AddSingleton(provider => new QuorumStore(
             options,

@@ -1,33 +1,40 @@
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What a peer of a <see cref="QuorumStore"/> is told.</summary>
+/// <summary>The options of one <see cref="QuorumStore"/> peer.</summary>
 public sealed class QuorumOptions
 {
-    /// <summary>The shortest <see cref="ClusterKey"/>, in characters.</summary>
+    /// <summary>The minimum length of <see cref="ClusterKey"/>, in characters.</summary>
     public const int ShortestKey = 16;
 
-    /// <summary>This peer; one of <see cref="Peers"/>. One process at a time may have it.</summary>
+    /// <summary>This peer's id, which must be in <see cref="Peers"/>. Only one process at a time may use it.</summary>
     public required string NodeId { get; init; }
 
     /// <summary>
-    /// All peers, this one included: id and <c>http://host:port</c>, where <see cref="QuorumStore.ServeAsync"/> is mapped
-    /// on <c>/quorum</c>, no two with one address. The ids are the same on every peer and never change while the data folders live.
+    /// All peers, including this one, as an id and a unique <c>http://host:port</c> address at which
+    /// <see cref="QuorumStore.ServeAsync"/> is mapped to <c>/quorum</c>. The ids must be the same on every peer and
+    /// must not change for the lifetime of the data folders.
     /// </summary>
     public required IReadOnlyDictionary<string, Uri> Peers { get; init; }
 
-    /// <summary>Where term, vote and log are kept, in a folder for each peer; on a local disk, and not copied or restored.</summary>
+    /// <summary>
+    /// The directory that stores the term, vote and log, in one subfolder per peer. It must be on a local disk and must
+    /// never be copied or restored from a backup.
+    /// </summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>The secret that all peers share, at least <see cref="ShortestKey"/> characters. It is never sent or logged.</summary>
+    /// <summary>
+    /// The secret shared by all peers, at least <see cref="ShortestKey"/> characters long. It is never sent or logged.
+    /// </summary>
     public required string ClusterKey { get; init; }
 
     /// <summary>
-    /// Who may stand and vote from the start, the same on every peer; empty for all. Majorities are counted over those that
-    /// may vote. See <see cref="QuorumStore.MakeEligibleAsync"/>.
+    /// The initial voters: the peers that may campaign and vote from the start. Must be the same on every peer; the
+    /// default, empty, means all peers. Only voters count toward a majority. See
+    /// <see cref="QuorumStore.MakeEligibleAsync"/>.
     /// </summary>
     public IReadOnlyCollection<string> InitialLeaders { get; init; } = [];
 
-    /// <summary>All that is wrong, a line each.</summary>
+    /// <summary>Validates the options and returns one message per problem.</summary>
     internal IReadOnlyList<string> Problems()
     {
         var problems = new List<string>();
@@ -44,7 +51,7 @@ public sealed class QuorumOptions
         }
 
         foreach (var same in Peers.Where(p => p.Value.IsAbsoluteUri).GroupBy(p => p.Value.Authority, p => p.Key).Where(same => same.Count() > 1))
-            problems.Add($"{nameof(Peers)} has the address '{same.Key}' for {string.Join(" and ", same.Select(id => $"'{id}'"))}; allowed: an address for each");
+            problems.Add($"{nameof(Peers)} has the address '{same.Key}' for {string.Join(" and ", same.Select(id => $"'{id}'"))}; allowed: a unique address for each peer");
         foreach (var id in InitialLeaders.Where(id => !Peers.ContainsKey(id)))
             problems.Add($"{nameof(InitialLeaders)} has '{id}', which {nameof(Peers)} does not contain");
         if (ClusterKey.Length < ShortestKey)

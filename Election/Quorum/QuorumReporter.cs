@@ -4,7 +4,9 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What a peer tells people: changes once, what repeats itself once a minute.</summary>
+/// <summary>
+/// Logs a peer's events. State changes are logged once, and recurring errors at most once per minute.
+/// </summary>
 internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<string, int, int>? majority = null, Action<string>? dropped = null)
 {
     private const int MostRemembered = 256;
@@ -15,13 +17,13 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
     private readonly ConcurrentDictionary<string, int> _missing = new(StringComparer.Ordinal);
     private long _refused;
 
-    /// <summary>How many connections were refused so far.</summary>
+    /// <summary>The total number of refused connections.</summary>
     public long Refusals => Interlocked.Read(ref _refused);
 
-    /// <summary>A slow observer lost a sighting.</summary>
+    /// <summary>Reports that an observation was dropped because an observer is too slow.</summary>
     public void SightingDropped(string election) => dropped?.Invoke(election);
 
-    /// <summary>How many eligible peers were reached lately, this one included.</summary>
+    /// <summary>Reports how many voters were recently reachable, including this peer.</summary>
     public void Majority(string election, int reachable, int eligible)
     {
         if (reachable > eligible / 2)
@@ -56,14 +58,14 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
 
     public void Temporary(string folder) => QuorumLog.Temporary(logger, folder);
 
-    /// <summary>This peer refused a connection.</summary>
-    /// <param name="peer">Who it said to be; null for a stranger.</param>
-    /// <param name="why">What was wrong.</param>
+    /// <summary>Reports that this peer refused a connection.</summary>
+    /// <param name="peer">The id that the remote side claimed; null if it is unknown.</param>
+    /// <param name="why">The reason for the refusal.</param>
     public void Refused(string? peer, ConnectionRefusal why)
     {
         var count = Interlocked.Increment(ref _refused);
         if (IsTime($"refused {peer} {why}"))
-            QuorumLog.Refused(logger, peer is { Length: > 0 } ? $"peer {peer}" : "a stranger", Text(why), count);
+            QuorumLog.Refused(logger, peer is { Length: > 0 } ? $"peer {peer}" : "an unknown client", Text(why), count);
     }
 
     public void RefusedBy(string peer, ConnectionRefusal why)
@@ -74,9 +76,9 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
 
     public static string Text(ConnectionRefusal why) => why switch
     {
-        ConnectionRefusal.Key => "it has another cluster key; give all peers the same ELECTION_CLUSTER_KEY",
-        ConnectionRefusal.List => "it has another list of peers or of initial leaders; give all peers the same ids",
-        _ => "its list has another peer at this address, or this peer's own; correct the addresses",
+        ConnectionRefusal.Key => "the cluster keys differ; give all peers the same ELECTION_CLUSTER_KEY",
+        ConnectionRefusal.List => "the lists of peers or initial leaders differ; give all peers the same ids",
+        _ => "the address belongs to a different peer than configured, or to the connecting peer itself; correct the peer addresses",
     };
 
     private bool IsTime(string what)

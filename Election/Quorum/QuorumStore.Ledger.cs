@@ -5,18 +5,23 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <content>The ledger: writes by the leader, reads that no majority could contradict.</content>
+/// <content>The ledger: writes through the leader, and reads confirmed by a majority.</content>
 public sealed partial class QuorumStore
 {
     private const int LongestKey = 1024;
     private const int LongestText = 256 * 1024;
 
-    /// <summary>How long one call looks for a leader, or for a majority that knows enough.</summary>
+    /// <summary>
+    /// How long one call keeps trying to reach a leader, or a majority that can determine the result.
+    /// </summary>
     private static readonly TimeSpan LedgerLimit = RequestBound.Longest;
 
     private static readonly TimeSpan LeaderLimit = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Longer than for a question: a write that was not answered must not be sent again.</summary>
+    /// <summary>
+    /// The timeout of a forwarded write. It is longer than for other requests because a write that times out must not
+    /// be retried.
+    /// </summary>
     private static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan LedgerPause = TimeSpan.FromMilliseconds(20);
@@ -54,16 +59,18 @@ public sealed partial class QuorumStore
     }
 
     /// <summary>
-    /// Lets a peer of the list stand and vote from now on, once a majority of those that may already has stored it. One at
-    /// a time, by the leader; any peer may be asked.
+    /// Promotes a peer from the peer list to voter, so that it may campaign and vote. Completes once a majority has
+    /// stored the change. The leader applies one change at a time; this method may be called on any peer.
     /// </summary>
-    /// <exception cref="ArgumentException">There is no such peer.</exception>
-    /// <exception cref="StoreUnavailableException">Nobody leads, or the peer does not answer or is too far behind.</exception>
+    /// <exception cref="ArgumentException">The peer is not in the peer list.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// There is no leader, or the peer is unresponsive or too far behind.
+    /// </exception>
     public async Task MakeEligibleAsync(string election, string peer, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         if (!_peers.All.Contains(peer))
-            throw new ArgumentException($"'{peer}' is no peer; there are {string.Join(", ", _peers.All)}", nameof(peer));
+            throw new ArgumentException($"'{peer}' is not a known peer; the peers are {string.Join(", ", _peers.All)}", nameof(peer));
         var why = await AskLeaderAsync(
             election,
             Question.MakeEligible,
@@ -75,9 +82,9 @@ public sealed partial class QuorumStore
         {
             throw new StoreUnavailableException($"quorum: {peer} was not made eligible: " + (why.Why switch
             {
-                Refusal.Behind => "it does not answer the leader, or has not caught up with it yet",
-                Refusal.ChangePending => "the change before is not stored by a majority yet",
-                _ => "nobody leads; wait for a leader",
+                Refusal.Behind => "it is not responding to the leader or has not caught up yet",
+                Refusal.ChangePending => "the previous membership change is not committed yet",
+                _ => "there is no leader; retry after one is elected",
             }));
         }
     }
@@ -86,7 +93,7 @@ public sealed partial class QuorumStore
     {
         ArgumentNullException.ThrowIfNull(term);
         if (command.Key.Length > LongestKey || command.Text.Length > LongestText)
-            throw new ArgumentException($"The ledger takes names of up to {LongestKey} and values of up to {LongestText} characters.", nameof(command));
+            throw new ArgumentException($"The ledger accepts keys of up to {LongestKey} and values of up to {LongestText} characters.", nameof(command));
         var why = await AskLeaderAsync(
             term.Election,
             Question.Write,
@@ -96,10 +103,13 @@ public sealed partial class QuorumStore
             cancellationToken,
             stale: () => new StaleTermException(term));
         if (why is not null)
-            throw new StoreUnavailableException("quorum: nobody leads, or too many writes wait: the write was not taken");
+            throw new StoreUnavailableException("quorum: the write was rejected because there is no leader or too many writes are pending");
     }
 
-    /// <summary>Null once it is done; else the last answer.</summary>
+    /// <summary>
+    /// Runs a request on the leader, retrying until the response is final. Returns null on success, or the last
+    /// response on timeout.
+    /// </summary>
     private async Task<LedgerAnswer?> AskLeaderAsync(
         string election,
         Question question,
@@ -117,7 +127,7 @@ public sealed partial class QuorumStore
             {
                 var isWrite = question == Question.Write;
                 var said = await _requests.AskAsync(leader, election, question, body, isWrite ? WriteLimit : LeaderLimit, cancellationToken);
-                // Silence does not tell whether it was applied; sent again it might be applied twice.
+                // Without a response the outcome of a write is unknown, and a retry could apply it twice.
                 answer = (said is null ? null : LedgerAnswer.Parse(said)) ?? (isWrite ? LedgerAnswer.Unknown : answer);
             }
 
@@ -127,9 +137,9 @@ public sealed partial class QuorumStore
                 {
                     LedgerOutcome.Stale when stale is not null => throw stale(),
                     LedgerOutcome.Full => throw new StoreUnavailableException(
-                        $"quorum: the ledger of election '{election}' is full ({ElectionState.LargestLedger} characters); write less"),
+                        $"quorum: the ledger of election '{election}' is full ({ElectionState.LargestLedger} characters); store less data"),
                     LedgerOutcome.Unknown => throw new StoreUnavailableException(
-                        "quorum: the leader did not confirm the write, or its term ended before: it may have been applied or not; read before writing again"),
+                        "quorum: the leader did not confirm the write, or its term ended first; the write may or may not have been applied, so read before retrying"),
                     _ => null,
                 };
             }
@@ -160,7 +170,10 @@ public sealed partial class QuorumStore
         }
     }
 
-    /// <summary>A leader that no majority confirms does not answer before its lease ends, which may be long.</summary>
+    /// <summary>
+    /// Reads from the local group with a timeout, because a leader without a majority would not respond until its lease
+    /// expires.
+    /// </summary>
     private async Task<LedgerAnswer> ReadHereAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
     {
         using var limit = new CancellationTokenSource(LedgerLimit, _clock);
@@ -171,12 +184,14 @@ public sealed partial class QuorumStore
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new StoreUnavailableException($"quorum: this peer leads, but within {LedgerLimit.TotalSeconds:0} s no majority confirmed it");
+            throw new StoreUnavailableException($"quorum: this peer is the leader, but no majority confirmed it within {LedgerLimit.TotalSeconds:0} s");
         }
     }
 
-    /// <summary>See <see cref="PeerKnowledge.Certain"/>.</summary>
-    /// <exception cref="StoreUnavailableException">There is no majority.</exception>
+    /// <summary>
+    /// Reads from a majority of the peers while there is no leader. See <see cref="PeerKnowledge.Certain"/>.
+    /// </summary>
+    /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>
     private async Task<byte[]?> ReadWithoutLeaderAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
     {
         var known = new Dictionary<string, PeerKnowledge>(StringComparer.Ordinal)

@@ -2,10 +2,10 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <content>What a majority has to answer: who the members are, and who holds the seat.</content>
+/// <content>Membership operations and other requests that need responses from a majority.</content>
 public sealed partial class QuorumStore
 {
-    /// <summary>How long a majority may take to answer.</summary>
+    /// <summary>How long to wait for a majority to respond.</summary>
     private static readonly TimeSpan MajorityLimit = TimeSpan.FromMilliseconds(700);
 
     /// <inheritdoc/>
@@ -28,7 +28,7 @@ public sealed partial class QuorumStore
     public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        // What others know of it is asked first: only a row can be marked.
+        // Fetch the other peers' rows first, because only a known member can be marked as having left.
         await ExchangeAsync(election, cancellationToken);
         MembersOf(election).Leave(id);
         await ExchangeAsync(election, cancellationToken);
@@ -45,7 +45,7 @@ public sealed partial class QuorumStore
         return removed;
     }
 
-    /// <summary>Every peer tells what it knows and is told what this one does; a majority has to.</summary>
+    /// <summary>Exchanges member tables with the other peers. A majority must respond.</summary>
     private async Task<IReadOnlyList<Member>> ExchangeAsync(string election, CancellationToken cancellationToken)
     {
         var members = MembersOf(election);
@@ -53,13 +53,15 @@ public sealed partial class QuorumStore
         return members.List();
     }
 
-    /// <summary>Asks all others until a majority of those that may vote has answered, this one included.</summary>
-    /// <param name="election">Of which election.</param>
-    /// <param name="question">What.</param>
-    /// <param name="body">With what.</param>
-    /// <param name="take">Takes an answer; false for one that says nothing.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <exception cref="StoreUnavailableException">There is no majority.</exception>
+    /// <summary>
+    /// Sends a request to all other peers and waits until a majority of the voters, including this peer, has responded.
+    /// </summary>
+    /// <param name="election">The election name.</param>
+    /// <param name="question">The request type.</param>
+    /// <param name="body">The request payload.</param>
+    /// <param name="take">Processes a response; returns false if the response does not count.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>
     private async Task AskMajorityAsync(
         string election, Question question, byte[] body, Func<string, byte[], bool> take, CancellationToken cancellationToken)
     {
@@ -71,7 +73,7 @@ public sealed partial class QuorumStore
         }
         else
         {
-            // Alone eligible: the others are told, and nobody waits for them.
+            // This peer is the only voter, so it sends the request without waiting for responses.
             foreach (var peer in _peers.Others.Keys)
                 _ = _requests.AskAsync(peer, election, question, body, MajorityLimit, cancellationToken).ContinueWith(
                     static t => _ = t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
@@ -80,7 +82,7 @@ public sealed partial class QuorumStore
         _reporter.Majority(election, count.Reached, count.Voters.Count);
         if (!count.IsMajority)
         {
-            var state = IsCut() ? "are cut off by a drill" : "did not answer";
+            var state = IsCut() ? "isolated by a failover test" : "did not respond";
             throw new StoreUnavailableException(
                 $"{count.NoMajority} ({string.Join(", ", count.Silent)} {state})" +
                 _connections.DescribeFailures(count.Silent));

@@ -4,13 +4,15 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <content>What other peers say and ask.</content>
+/// <content>Handles messages and requests from other peers.</content>
 public sealed partial class QuorumStore
 {
-    /// <summary>Questions that are being answered at one time; more are not answered, and asked again.</summary>
+    /// <summary>
+    /// The maximum number of requests served concurrently. Further requests are dropped, and the sender retries.
+    /// </summary>
     private const int MostQuestions = 512;
 
-    /// <summary>Nobody waits longer for an answer.</summary>
+    /// <summary>The time limit for serving a request. No requester waits longer than this.</summary>
     private static readonly TimeSpan AnswerLimit = RequestBound.Longest;
 
     private int _answering;
@@ -31,7 +33,10 @@ public sealed partial class QuorumStore
         }
     }
 
-    /// <summary>Null for what cannot be an election, or one too many.</summary>
+    /// <summary>
+    /// Returns the election's group, or null if the name is invalid, the election limit is reached, or the store is
+    /// disposed.
+    /// </summary>
     private Group? TryOf(string election)
     {
         try
@@ -40,7 +45,7 @@ public sealed partial class QuorumStore
         }
         catch (Exception refused) when (refused is ArgumentException or StoreUnavailableException or ObjectDisposedException)
         {
-            // Peers have the key, but may be of another version or about to end.
+            // The sender is authenticated, but it may run a different version, or a peer may be shutting down.
             return null;
         }
     }
@@ -61,7 +66,7 @@ public sealed partial class QuorumStore
         }
         catch (Exception failure) when (failure is StoreUnavailableException or OperationCanceledException or ObjectDisposedException or ArgumentException)
         {
-            // Who asked is told that there is no answer.
+            // The requester receives an empty response.
         }
         finally
         {
@@ -73,7 +78,7 @@ public sealed partial class QuorumStore
 
     private async Task<byte[]?> AnswerAsync(PeerMessage.Asked asked, bool byClient, CancellationToken cancellationToken)
     {
-        // Who only looks must not use up the elections that this peer can take part in.
+        // A read-only client must not create groups, which count toward this peer's election limit.
         if (byClient && !Knows(asked.Election))
             return AnswerWithNothing(asked);
         var group = Of(asked.Election);

@@ -11,16 +11,17 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>One peer of a cluster that elects among itself: Raft, with no server outside.</summary>
+/// <summary>One peer of a cluster that elects a leader using Raft, without an external server.</summary>
 /// <remarks>
 /// <para>
-/// Each election is a Raft group of its own. Its leader is the holder of the seat, the fencing token is the Raft term, and
-/// the ledger is the replicated log. A majority of the peers that may vote has to be in reach; without it nobody leads.
+/// Each election is a separate Raft group. The Raft leader holds the lease, the Raft term is the fencing token, and the
+/// ledger (the election's fenced key-value state) is the replicated state machine. There is no leader unless a majority
+/// of the voters is reachable.
 /// </para>
 /// <para>
-/// A peer votes at most once in a term, stores its vote before it gives it, and promises each leader the lease that comes
-/// with a heartbeat: it votes for nobody else before the end, counted on its own clock from when it heard. Heartbeats are
-/// sent for renewals only, so that a leader that forgets to renew is followed by another.
+/// A peer votes at most once per term and persists its vote before sending it. Each heartbeat carries a lease, and the
+/// peer promises not to vote for another candidate until that lease expires, measured on its own clock from receipt.
+/// Leases are extended only by renewals, so a leader that stops renewing is replaced.
 /// </para>
 /// </remarks>
 public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreClock
@@ -37,12 +38,18 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreCloc
     private readonly ConcurrentDictionary<string, MemberTable> _members = new(StringComparer.Ordinal);
     private int _disposed;
 
-    /// <summary>A peer, which speaks with the others from now on; they reach it through <see cref="ServeAsync"/>.</summary>
-    /// <param name="options">Who it is and who there is.</param>
-    /// <param name="clock">Counts leases; the wall clock numbers terms above every earlier one and dates members.</param>
-    /// <param name="logger">Where to log; default nowhere.</param>
-    /// <exception cref="ArgumentException">Options cannot be; the message names all problems.</exception>
-    /// <exception cref="StoreUnavailableException">The data folder cannot be used, or another process is this peer.</exception>
+    /// <summary>
+    /// Creates a peer and starts connecting to the others, which connect to it through <see cref="ServeAsync"/>.
+    /// </summary>
+    /// <param name="options">This peer's identity and the peer list.</param>
+    /// <param name="clock">
+    /// Measures leases. Its wall-clock time keeps new terms above earlier ones and timestamps members.
+    /// </param>
+    /// <param name="logger">The logger. By default nothing is logged.</param>
+    /// <exception cref="ArgumentException">One or more options are invalid. The message lists all problems.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The data folder is unusable, or another process is running as this peer.
+    /// </exception>
     public QuorumStore(QuorumOptions options, TimeProvider clock, ILogger? logger = null)
         : this(options, clock, logger, null, null)
     {
@@ -71,22 +78,25 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreCloc
 
     /// <inheritdoc/>
     public string Promise =>
-        "one leader at a time while no data folder is lost or set back, whatever happens to a minority; stale writes are refused in any case";
+        "one leader at a time, even if a minority of peers fails, unless a data folder is lost or rolled back; stale writes are always rejected";
 
     bool IPeerStore.NeedsListener => _peers.Others.Count > 0;
 
     /// <summary>This peer's id.</summary>
     public string NodeId => _peers.Self;
 
-    /// <summary>While it says so, nothing comes from other peers and nothing goes to them, as if the connections were down: for drills.</summary>
+    /// <summary>
+    /// While this function returns true, all traffic to and from other peers is dropped, as if the connections were
+    /// down. Used for failover tests.
+    /// </summary>
     public Func<bool> IsCut { get; set; } = static () => false;
 
-    /// <summary>How many connections of strangers, or of peers of another cluster, were refused so far.</summary>
+    /// <summary>The total number of connections refused from unknown clients or peers of another cluster.</summary>
     internal long RefusedConnections => _reporter.Refusals;
 
     /// <summary>
-    /// Serves a connection that another peer opened: map <c>/quorum</c> to it. Who is at the other end has to prove that it has
-    /// the cluster's key. Ends when the connection does.
+    /// Serves a connection opened by another peer; map <c>/quorum</c> to this method. The remote side must prove that
+    /// it has the cluster key. Completes when the connection closes.
     /// </summary>
     public Task ServeAsync(WebSocket socket, CancellationToken cancellationToken)
     {
@@ -96,8 +106,8 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreCloc
     }
 
     /// <summary>
-    /// Ends all connections after what is still to be sent, within half a second. For a host that stops and whose web server
-    /// waits for open requests; the store is of no more use then.
+    /// Flushes pending messages and closes all connections within half a second. Call this when the host stops if its
+    /// web server waits for open requests. The store is unusable afterward.
     /// </summary>
     public Task CloseLinesAsync()
     {
@@ -148,7 +158,7 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreCloc
         yield return first;
         await foreach (var sighting in news.ReadAsync(cancellationToken))
         {
-            // This peer may be told later than those that were asked.
+            // This peer may lag behind the peers that were queried, so skip leaders of older terms.
             if (sighting.Leader is null || sighting.Leader.Term >= seat.Term)
                 yield return sighting;
         }
@@ -166,7 +176,7 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreCloc
         _folder.Dispose();
     }
 
-    /// <summary>How many stand in line at this peer.</summary>
+    /// <summary>Returns the number of candidacies waiting at this peer.</summary>
     internal Task<int> WaitingAsync(string election) => Of(election).WaitingAsync(CancellationToken.None);
 
     private Group Of(string election)
@@ -175,9 +185,9 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreCloc
         if (_groups.TryGetValue(election, out var known))
             return known.Value;
         if (!ElectionOptionsValidator.IsName(election))
-            throw new ArgumentException($"'{election}' is no name: 1 to 128 characters of A-Z a-z 0-9 . _ - are.", nameof(election));
+            throw new ArgumentException($"'{election}' is not a valid election name; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -", nameof(election));
         if (_groups.Count >= MostElections)
-            throw new StoreUnavailableException($"quorum: this peer takes part in {MostElections} elections already; spread them over more clusters");
+            throw new StoreUnavailableException($"quorum: this peer has reached the limit of {MostElections} elections; distribute them across more clusters");
         return _groups.GetOrAdd(election, name => new Lazy<Group>(() => new Group(
             name, _peers, _folder.LogOf(name), _clock, PeerRandom.New(), message => Send(name, message), _reporter))).Value;
     }

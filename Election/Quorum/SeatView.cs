@@ -4,11 +4,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>The seat as one peer knows it.</summary>
-/// <param name="Term">The last term of which it knows the holder, 0 before the first.</param>
-/// <param name="Holder">Its holder; null before the first.</param>
-/// <param name="Left">What is left of the lease; zero when it is over or not known.</param>
-/// <param name="Released">It was given back.</param>
+/// <summary>One peer's view of the lease.</summary>
+/// <param name="Term">The latest term whose holder is known; 0 before the first election.</param>
+/// <param name="Holder">The holder of that term; null before the first election.</param>
+/// <param name="Left">The remaining lease time; zero if the lease has expired or its expiry is unknown.</param>
+/// <param name="Released">Whether the holder released the lease.</param>
 internal sealed record SeatView(long Term, Holder? Holder, TimeSpan Left, bool Released)
 {
     public static SeatView? Parse(ReadOnlyMemory<byte> bytes) => Bytes.TryRead(bytes, r => new SeatView(
@@ -23,7 +23,9 @@ internal sealed record SeatView(long Term, Holder? Holder, TimeSpan Left, bool R
         w.Write(Released);
     });
 
-    /// <summary>Of two views the one that knows more: a later term, of the same one its end, else the later end of its lease.</summary>
+    /// <summary>
+    /// Returns the more recent of two views: the later term, then the one that is released, then the later expiry.
+    /// </summary>
     public SeatView Newer(SeatView other) =>
         other.Term != Term ? other.Term > Term ? other : this
         : other.Released != Released ? other.Released ? other : this

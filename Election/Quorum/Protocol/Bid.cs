@@ -1,14 +1,18 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>What this peer campaigns with: the best candidacy that waits at it, as the protocol sees it.</summary>
-/// <param name="Priority">Higher is preferred; ties go to the lower <see cref="Name"/>, then to the lower peer id, compared ordinally.</param>
-/// <param name="Lease">Of the term that it would win.</param>
-/// <param name="Holder">Data of the term's first entry: who holds the seat.</param>
+/// <summary>
+/// The Raft layer's view of the best candidacy waiting at this peer, on whose behalf the peer campaigns.
+/// </summary>
+/// <param name="Priority">
+/// Higher is preferred; ties go to the lower <see cref="Name"/>, then to the lower peer id, compared ordinally.
+/// </param>
+/// <param name="Lease">The lease duration of the term that the candidacy would win.</param>
+/// <param name="Holder">The data of the term's first log entry, which identifies the lease holder.</param>
 internal sealed record Bid(int Priority, TimeSpan Lease, byte[] Holder)
 {
-    /// <summary>Of the node that stands; usually the peer's id.</summary>
+    /// <summary>The id of the campaigning node, which is usually the peer id.</summary>
     public string Name { get; init; } = string.Empty;
 
-    /// <summary>The new term is no lower than this: tokens grow over lost data as well.</summary>
+    /// <summary>The lower bound of the new term, which keeps fencing tokens increasing even after data loss.</summary>
     public long AtLeast { get; init; }
 }

@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>The votes of one campaign. Only eligible peers count, each once.</summary>
+/// <summary>Tallies the votes of one campaign. Only voters count, each once.</summary>
 internal sealed class Campaign(long number, IReadOnlyCollection<string> eligible)
 {
     private readonly HashSet<string> _granted = [];
@@ -8,10 +8,10 @@ internal sealed class Campaign(long number, IReadOnlyCollection<string> eligible
 
     public long Number => number;
 
-    /// <summary>How many eligible peers answered at all, the candidate included.</summary>
+    /// <summary>The number of voters that responded, including the candidate itself.</summary>
     public int Answered => _answered.Count;
 
-    /// <summary>Counts an answer; true when a majority has granted.</summary>
+    /// <summary>Records a response. Returns true if it grants the vote and a majority has now done so.</summary>
     public bool Count(string from, bool granted)
     {
         if (!eligible.Contains(from))

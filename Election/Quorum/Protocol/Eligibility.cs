@@ -3,8 +3,8 @@ using System.Text;
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>
-/// Who may stand and vote. An entry that adds one counts from when it is in the log, committed or not (thesis,
-/// section 4.1), and no more when it is cut off.
+/// The voter configuration: the peers that may campaign and vote. An entry that adds a voter takes effect when it is
+/// appended, committed or not (Raft thesis, section 4.1), and is undone if it is truncated.
 /// </summary>
 internal sealed class Eligibility
 {
@@ -17,7 +17,7 @@ internal sealed class Eligibility
 
     public int Majority => (Current.Count / 2) + 1;
 
-    /// <summary>Index of the entry that made it so; 0 for the initial list.</summary>
+    /// <summary>The index of the entry that created the current configuration; 0 for the initial one.</summary>
     public long ChangedAt => _changes[^1].Index;
 
     public bool Has(string peer) => _changes[^1].Peers.Contains(peer);
@@ -36,14 +36,16 @@ internal sealed class Eligibility
             _changes.RemoveAt(_changes.Count - 1);
     }
 
-    /// <summary>A snapshot stands for all entries so far.</summary>
+    /// <summary>Resets the configuration to that of a snapshot, which replaces all earlier entries.</summary>
     public void StartOver(IEnumerable<string> eligible)
     {
         _changes.Clear();
         _changes.Add((0, new SortedSet<string>(eligible, StringComparer.Ordinal)));
     }
 
-    /// <summary>What was before a snapshot cannot be cut off any more.</summary>
+    /// <summary>
+    /// Discards configurations superseded at or before a snapshot's index, which cannot be truncated.
+    /// </summary>
     public void Compact(long index)
     {
         while (_changes.Count > 1 && _changes[1].Index <= index)

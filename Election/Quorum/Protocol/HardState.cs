@@ -1,22 +1,27 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>What a peer must not forget, beside its log: it is on disk before any message that follows from it is sent.</summary>
+/// <summary>
+/// The persistent state of a peer other than its log. It is written to disk before any message that depends on it is
+/// sent.
+/// </summary>
 /// <param name="Term">The latest term that the peer has seen.</param>
-/// <param name="Vote">For whom it voted in that term, or null.</param>
-/// <param name="Promised">The longest lease that may still run: after a start the peer gives no vote for so long.</param>
+/// <param name="Vote">The peer that it voted for in that term, or null.</param>
+/// <param name="Promised">
+/// The longest lease duration that may still be active. After a restart the peer grants no vote for this long.
+/// </param>
 internal sealed record HardState(long Term, string? Vote, TimeSpan Promised);
 
-/// <summary>What was found on disk at the start. Nothing at all means a new peer, which has promised nothing.</summary>
-/// <param name="HardState">Null when none was stored.</param>
-/// <param name="Snapshot">Null when none was stored.</param>
-/// <param name="Entries">Without gaps; those that the snapshot stands for are ignored.</param>
+/// <summary>The state read from disk at startup. An empty state means a new peer, which has promised nothing.</summary>
+/// <param name="HardState">The persisted hard state, or null if there is none.</param>
+/// <param name="Snapshot">The persisted snapshot, or null if there is none.</param>
+/// <param name="Entries">The contiguous log entries. Those covered by the snapshot are ignored.</param>
 internal sealed record RestoredState(HardState? HardState, Snapshot? Snapshot, IReadOnlyList<LogEntry> Entries)
 {
     public static RestoredState Empty { get; } = new(null, null, []);
 
     /// <summary>
-    /// What this peer had stored was damaged: it may have voted, promised, and answered for entries that it does not know
-    /// of. A leader has to bring it up to date before its vote counts again.
+    /// Whether the persisted state was corrupt, so that the peer may have lost votes, lease promises and acknowledged
+    /// entries. It may not vote until a leader has brought it up to date.
     /// </summary>
     public bool Forgotten { get; init; }
 }

@@ -1,14 +1,14 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>
-/// What this peer promised to a leader: to vote for nobody else until the end of its lease, counted on this peer's
-/// own clock from when the heartbeat came (thesis, section 6.4.1).
+/// This peer's promise not to vote for another candidate until the leader's lease expires, measured on this peer's
+/// clock from the arrival of the heartbeat (Raft thesis, section 6.4.1).
 /// </summary>
 internal sealed class LeasePromise
 {
     /// <summary>
-    /// After a start the peer has forgotten to whom and when: it keeps the longest promise from the start on, as given
-    /// to any leader up to the term it knows.
+    /// Restores the promise after a restart. Its recipient and start time are not persisted, so the peer honors the
+    /// longest duration from now on, as if promised to any leader up to its current term.
     /// </summary>
     public LeasePromise(long term, TimeSpan longest, TimeSpan now)
     {
@@ -17,20 +17,25 @@ internal sealed class LeasePromise
         Until = longest > TimeSpan.Zero ? now + longest : TimeSpan.MinValue;
     }
 
-    /// <summary>The latest term that a promise may have been given to.</summary>
+    /// <summary>The latest term for which a promise may have been made.</summary>
     public long Term { get; private set; }
 
-    /// <summary>The longest lease that may still run; stored before a promise is answered.</summary>
+    /// <summary>
+    /// The longest lease duration that may still be active. It is persisted before the promise is sent.
+    /// </summary>
     public TimeSpan Longest { get; private set; }
 
     public TimeSpan Until { get; private set; }
 
-    /// <summary>The latest term that is known to have been given back; below zero for none.</summary>
+    /// <summary>The latest term known to have been released; negative if there is none.</summary>
     public long Released { get; private set; } = -1;
 
     public bool HoldsAt(TimeSpan now) => now < Until;
 
-    /// <summary>False for a term that was given back: nothing is promised to it any more, however late a heartbeat comes.</summary>
+    /// <summary>
+    /// Makes or extends the promise. Returns false if no lease is requested or the term was released, so that a delayed
+    /// heartbeat cannot revive it.
+    /// </summary>
     public bool Keep(TimeSpan now, long term, TimeSpan lease)
     {
         if (term <= Released || lease <= TimeSpan.Zero)
@@ -38,22 +43,23 @@ internal sealed class LeasePromise
         var until = now + lease;
         if (term > Term)
         {
-            // Whoever was elected later waited for the end of every lease before: a long one need not be kept.
+            // The leader of a later term waited for all earlier leases to expire, so a longer earlier promise can be
+            // dropped.
             Term = term;
             Longest = lease;
             Until = until;
             return true;
         }
 
-        // A heartbeat with a shorter lease, or one that was overtaken, takes nothing back.
+        // A reordered heartbeat, or one with a shorter lease duration, never shortens the promise.
         Longest = lease > Longest ? lease : Longest;
         Until = until > Until ? until : Until;
         return true;
     }
 
     /// <summary>
-    /// The leader of <paramref name="term"/> gave the seat back: neither its lease nor an older one can run. False
-    /// when that is no news.
+    /// Records that the leader of <paramref name="term"/> released its lease, so neither it nor an older lease can be
+    /// active. Returns false if this was already known.
     /// </summary>
     public bool Release(long term)
     {

@@ -1,23 +1,26 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>What an entry of the log is for. The numbers are stored on disk and sent to peers.</summary>
+/// <summary>The type of a log entry. The numeric values are stored on disk and sent to peers.</summary>
 internal enum EntryKind
 {
-    /// <summary>A command for the state machine of the driver.</summary>
+    /// <summary>A command for the driver's state machine.</summary>
     Command = 0,
 
-    /// <summary>The first entry of a term; its data are <see cref="Bid.Holder"/> of the leader.</summary>
+    /// <summary>The first entry of a term. Its data is the leader's <see cref="Bid.Holder"/>.</summary>
     Leader = 1,
 
     /// <summary>
-    /// The leader of this entry's term gave the seat back, or never held it: this is then the term's first entry, of a
-    /// peer that only stood in. No data.
+    /// The leader of this entry's term released the lease. An interim leader, which never holds the lease, appends this
+    /// as the first entry of its term. It has no data.
     /// </summary>
     Released = 2,
 
-    /// <summary>From this entry on (not only from its commit) the peer named by the data, in UTF-8, may stand and vote.</summary>
+    /// <summary>
+    /// Promotes the peer named by the data (UTF-8) to voter. Takes effect when appended, without waiting for the
+    /// commit.
+    /// </summary>
     Eligible = 3,
 }
 
-/// <summary>One entry of the replicated log. <paramref name="Index"/> counts from 1.</summary>
+/// <summary>An entry of the replicated log. <paramref name="Index"/> starts at 1.</summary>
 internal sealed record LogEntry(long Index, long Term, EntryKind Kind, byte[] Data);

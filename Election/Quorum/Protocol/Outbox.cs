@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>Collects what the driver has to do next.</summary>
+/// <summary>Accumulates the work for the next <see cref="Ready"/> batch.</summary>
 internal sealed class Outbox
 {
     private List<LogEntry> _committed = [];
@@ -12,10 +12,10 @@ internal sealed class Outbox
 
     public List<RaftEvent> Events { get; private set; } = [];
 
-    /// <summary>The last committed entry, or snapshot, that the driver was given.</summary>
+    /// <summary>The index of the last committed entry or snapshot handed to the driver.</summary>
     public long AppliedTo { get; private set; }
 
-    /// <summary>What the driver has on disk at the start, or has in its own snapshot.</summary>
+    /// <summary>Sets the applied index and the hard state that the driver restored from disk.</summary>
     public void StartAt(long applied, HardState? stored)
     {
         AppliedTo = applied;
@@ -36,7 +36,7 @@ internal sealed class Outbox
     {
         for (; AppliedTo < commit; AppliedTo++)
             _committed.Add(log[AppliedTo + 1]);
-        // A new peer has nothing to keep: no file for an election that nobody stands in.
+        // A new peer has nothing to persist, so no file is created for an election without candidates.
         var changed = _stored is null ? hard != new HardState(0, null, TimeSpan.Zero) : hard != _stored;
         var cut = log.CutFrom;
         if (!changed && _snapshot is null && cut is null && Messages.Count + _committed.Count + Events.Count == 0)

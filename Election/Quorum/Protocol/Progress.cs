@@ -1,19 +1,21 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>
-/// What a leader knows of one follower's log. Until an answer has shown where both are the same, one message at a time
-/// asks for it; after that entries are sent as they come. Without the first, each of many rejected messages would be
-/// answered by another one, and a slow network by a flood.
+/// The leader's view of one follower's log. As in etcd/raft, the leader probes with one message at a time until it
+/// finds where the logs match, and then pipelines entries. Without probing, every rejected message would trigger
+/// another one and flood a slow network.
 /// </summary>
 internal sealed class Progress(long next, TimeSpan now)
 {
     private bool _asking = true;
     private bool _asked;
 
-    /// <summary>Up to here its log is known to be the leader's.</summary>
+    /// <summary>The highest index known to match the leader's log (matchIndex).</summary>
     public long Match { get; private set; }
 
-    /// <summary>The next entry to send: ahead of <see cref="Match"/> by what is under way.</summary>
+    /// <summary>
+    /// The next index to send (nextIndex). It is ahead of <see cref="Match"/> by the entries in flight.
+    /// </summary>
     public long Next { get; private set; } = next;
 
     /// <summary>Whether entries may be sent now.</summary>
@@ -42,7 +44,9 @@ internal sealed class Progress(long next, TimeSpan now)
 
     public void SentSnapshot(TimeSpan now) => SnapshotSentAt = now;
 
-    /// <summary>Answers may be overtaken: what matched once does so for the whole term.</summary>
+    /// <summary>
+    /// Records a match. Responses may be reordered, so the match index never decreases within a term.
+    /// </summary>
     public void Matched(long match)
     {
         Match = Math.Max(Match, match);
@@ -51,7 +55,9 @@ internal sealed class Progress(long next, TimeSpan now)
         Next = Math.Max(Next, Match + 1);
     }
 
-    /// <summary>Goes back to where both logs may be the same. False when the answer is no news.</summary>
+    /// <summary>
+    /// Moves the next index back to where the logs may match. Returns false if the rejection is stale.
+    /// </summary>
     public bool Rejected(long previous, long hint)
     {
         if (previous <= Match || (_asking ? previous != Next - 1 : previous >= Next))
@@ -62,7 +68,7 @@ internal sealed class Progress(long next, TimeSpan now)
         return true;
     }
 
-    /// <summary>What was under way is taken to be lost.</summary>
+    /// <summary>Treats the entries in flight as lost and returns to probing.</summary>
     public void StartAgain()
     {
         Next = Match + 1;

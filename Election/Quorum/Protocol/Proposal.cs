@@ -1,30 +1,36 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>Why an entry was not taken into the log.</summary>
+/// <summary>The reason why a proposal was not appended to the log.</summary>
 internal enum Refusal
 {
     None = 0,
 
-    /// <summary>This peer does not lead that term, or has begun to give it back.</summary>
+    /// <summary>This peer is not the leader of that term, or has started to release it.</summary>
     NotLeader,
 
-    /// <summary>Too many entries wait for a majority.</summary>
+    /// <summary>Too many entries are uncommitted.</summary>
     Busy,
 
-    /// <summary>Only peers of the list can become eligible.</summary>
+    /// <summary>The peer to promote is not in the peer list.</summary>
     UnknownPeer,
 
-    /// <summary>It is eligible already, though perhaps not yet by a committed entry.</summary>
+    /// <summary>The peer is already a voter, although the entry that promoted it may be uncommitted.</summary>
     AlreadyEligible,
 
-    /// <summary>The peer does not answer, or its log is too far behind to count it for majorities.</summary>
+    /// <summary>The peer is unresponsive, or its log is too far behind for it to count toward a majority.</summary>
     Behind,
 
-    /// <summary>The change before is not committed yet, or no majority has confirmed a lease under it: try again.</summary>
+    /// <summary>
+    /// The previous configuration change is uncommitted, or no majority has confirmed a lease under it yet. Retry
+    /// later.
+    /// </summary>
     ChangePending,
 }
 
-/// <summary>Whether an entry was taken into the leader's log; it counts once an entry of this index and term is committed.</summary>
+/// <summary>
+/// The result of proposing an entry. An accepted proposal takes effect once an entry with its index and term is
+/// committed.
+/// </summary>
 internal readonly record struct Proposal(long Index, Refusal Refused)
 {
     public bool Taken => Refused == Refusal.None;

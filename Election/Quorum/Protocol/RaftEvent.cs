@@ -1,50 +1,60 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>What the driver is told beside messages and entries, in the order in which it happened.</summary>
+/// <summary>An event reported to the driver alongside messages and entries, in order of occurrence.</summary>
 internal abstract record RaftEvent;
 
-/// <summary>This peer holds the seat: it won the term, and the term's first entry is committed.</summary>
-/// <param name="Term">The fencing token.</param>
-/// <param name="AnchoredAt">When the round was sent that a majority confirmed: trust counts from here.</param>
-/// <param name="Holder">As given to <see cref="RaftState.Stand"/>; that candidacy no longer stands.</param>
+/// <summary>This peer holds the lease: it won the term, and the term's first entry is committed.</summary>
+/// <param name="Term">The term, which is the fencing token.</param>
+/// <param name="AnchoredAt">When the round that a majority confirmed was sent. The trust window starts here.</param>
+/// <param name="Holder">The holder passed to <see cref="RaftState.Stand"/>, whose candidacy now ends.</param>
 internal sealed record Elected(long Term, TimeSpan AnchoredAt, byte[] Holder) : RaftEvent;
 
-/// <summary>Why a leader is none any more.</summary>
+/// <summary>The reason why a peer lost leadership.</summary>
 internal enum LostBecause
 {
-    /// <summary>A peer answered with a higher term.</summary>
+    /// <summary>Another peer reported a higher term.</summary>
     HigherTerm,
 
-    /// <summary>No round was confirmed for a whole lease: no majority in reach, or nobody asked for rounds.</summary>
+    /// <summary>
+    /// No round was confirmed for a full lease duration: no majority was reachable, or the lease was not renewed.
+    /// </summary>
     LeaseRanOut,
 
-    /// <summary>Given back by <see cref="RaftState.Transfer"/>, or withdrawn before it was <see cref="Elected"/>.</summary>
+    /// <summary>
+    /// The term was released by <see cref="RaftState.Transfer"/>, or the candidacy withdrew before
+    /// <see cref="Elected"/> was raised.
+    /// </summary>
     Released,
 }
 
-/// <summary>This peer no longer leads <paramref name="Term"/>; also told of a term that was never <see cref="Elected"/>.</summary>
+/// <summary>
+/// This peer no longer leads <paramref name="Term"/>. Raised even if <see cref="Elected"/> was never raised for the
+/// term.
+/// </summary>
 internal sealed record Lost(long Term, LostBecause Because) : RaftEvent;
 
-/// <summary>A majority of the eligible peers confirmed this very round.</summary>
+/// <summary>A majority of the voters confirmed a heartbeat round.</summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="Round">As <see cref="RaftState.Beat"/> returned it.</param>
-/// <param name="SentAt">When it was sent.</param>
-/// <param name="Lease">What the majority promised; zero for a round that only confirms the leadership, for a read.</param>
+/// <param name="Round">The round number returned by <see cref="RaftState.Beat"/>.</param>
+/// <param name="SentAt">When the round was sent.</param>
+/// <param name="Lease">
+/// The lease duration that the majority promised; zero for a round that only confirms leadership for a read.
+/// </param>
 internal sealed record RoundConfirmed(long Term, long Round, TimeSpan SentAt, TimeSpan Lease) : RaftEvent;
 
-/// <summary>A heartbeat of a leader.</summary>
-/// <param name="Term">Its term.</param>
-/// <param name="Leader">Its id.</param>
-/// <param name="Until">Until when it may keep the seat silently, on this peer's clock.</param>
+/// <summary>This peer received a heartbeat that carries a lease.</summary>
+/// <param name="Term">The leader's term.</param>
+/// <param name="Leader">The leader's id.</param>
+/// <param name="Until">When the lease expires unless it is renewed, on this peer's clock.</param>
 internal sealed record LeaderSeen(long Term, string Leader, TimeSpan Until) : RaftEvent;
 
-/// <summary>The leader of this term gave the seat back.</summary>
+/// <summary>The leader of this term released the lease.</summary>
 internal sealed record SeatVacated(long Term) : RaftEvent;
 
-/// <summary>Too few eligible peers answer; told again when the number changes.</summary>
-/// <param name="Reachable">How many answered, this one included.</param>
-/// <param name="Eligible">Of how many.</param>
+/// <summary>Fewer than a majority of the voters respond. Raised again when the number changes.</summary>
+/// <param name="Reachable">The number of voters that responded, including this peer.</param>
+/// <param name="Eligible">The total number of voters.</param>
 internal sealed record MajorityMissing(int Reachable, int Eligible) : RaftEvent;
 
-/// <summary>The end of <see cref="MajorityMissing"/>.</summary>
+/// <summary>A majority is reachable again after <see cref="MajorityMissing"/>.</summary>
 internal sealed record MajorityBack : RaftEvent;

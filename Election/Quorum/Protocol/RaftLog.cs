@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>The entries after the snapshot, and which of them are not stored yet.</summary>
+/// <summary>The in-memory log entries after the snapshot. Tracks which of them are not yet persisted.</summary>
 internal sealed class RaftLog
 {
     private readonly List<LogEntry> _entries = [];
@@ -12,7 +12,8 @@ internal sealed class RaftLog
         {
             if (entry.Index <= SnapshotIndex)
                 continue;
-            // A crash between a snapshot of the leader and the removal of entries that it does not continue.
+            // The peer crashed after persisting the leader's snapshot but before removing the entries that conflict
+            // with it.
             if (entry.Index != LastIndex + 1 || entry.Term < LastTerm)
                 break;
             _entries.Add(entry);
@@ -29,10 +30,10 @@ internal sealed class RaftLog
 
     public long LastTerm => _entries.Count > 0 ? _entries[^1].Term : Snapshot?.Term ?? 0;
 
-    /// <summary>From where on the stored log is to be replaced; null when it is as here.</summary>
+    /// <summary>The index from which the persisted log must be replaced; null if it is up to date.</summary>
     public long? CutFrom { get; private set; }
 
-    /// <summary>The term of an entry; null for one that is not here, or is behind the snapshot.</summary>
+    /// <summary>Returns the term of an entry, or null if the index is beyond the log or was compacted.</summary>
     public long? TermAt(long index)
     {
         if (index == SnapshotIndex)
@@ -42,13 +43,18 @@ internal sealed class RaftLog
 
     public LogEntry this[long index] => _entries[checked((int)(index - FirstIndex))];
 
-    /// <summary>The check before a vote: the candidate has all that may be committed (paper, section 5.4.1).</summary>
+    /// <summary>
+    /// The election restriction: whether a candidate's log is at least as up to date as this one (Raft paper, section
+    /// 5.4.1).
+    /// </summary>
     public bool IsUpToDate(long lastIndex, long lastTerm) =>
         lastTerm > LastTerm || (lastTerm == LastTerm && lastIndex >= LastIndex);
 
     public IReadOnlyList<LogEntry> From(long index) => From(index, int.MaxValue, int.MaxValue);
 
-    /// <summary>Entries from an index on, within both limits but for the first.</summary>
+    /// <summary>
+    /// Returns entries starting at an index, within both limits. The first entry may exceed the byte limit.
+    /// </summary>
     public IReadOnlyList<LogEntry> From(long index, int mostEntries, int mostBytes)
     {
         var entries = new List<LogEntry>();
@@ -70,14 +76,17 @@ internal sealed class RaftLog
         CutFrom = CutFrom is { } cut && cut < entry.Index ? cut : entry.Index;
     }
 
-    /// <summary>Removes what conflicts with the leader's log, and all after it.</summary>
+    /// <summary>Removes an entry that conflicts with the leader's log, and all entries after it.</summary>
     public void Cut(long from)
     {
         _entries.RemoveRange(checked((int)(from - FirstIndex)), checked((int)(LastIndex - from + 1)));
         CutFrom = CutFrom is { } cut && cut < from ? cut : from;
     }
 
-    /// <summary>The snapshot takes the place of the entries up to its index; those after it stay where they continue it.</summary>
+    /// <summary>
+    /// Replaces the entries up to the snapshot's index. Later entries are kept only if the log matches the snapshot at
+    /// that index.
+    /// </summary>
     public void StartFrom(Snapshot snapshot)
     {
         var continues = TermAt(snapshot.Index) == snapshot.Term;
@@ -88,7 +97,7 @@ internal sealed class RaftLog
         CutFrom = snapshot.Index + 1;
     }
 
-    /// <summary>Forgets entries that the driver's own snapshot stands for.</summary>
+    /// <summary>Discards the entries covered by a snapshot that the driver created.</summary>
     public void Compact(Snapshot snapshot)
     {
         _entries.RemoveRange(0, checked((int)(snapshot.Index - SnapshotIndex)));
@@ -97,6 +106,6 @@ internal sealed class RaftLog
             CutFrom = snapshot.Index + 1;
     }
 
-    /// <summary>The driver was told to store all.</summary>
+    /// <summary>Records that all changes were handed to the driver to persist.</summary>
     public void Stored() => CutFrom = null;
 }

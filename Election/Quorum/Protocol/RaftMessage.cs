@@ -1,68 +1,85 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>What peers send to each other. May be lost, delayed, doubled and overtaken; never forged (the driver sees to it).</summary>
-/// <param name="From">Sender.</param>
-/// <param name="To">Receiver.</param>
-/// <param name="Term">The sender's term; the term asked for in <see cref="PreVoteRequest"/> and in a <see cref="PreVoteAnswer"/> that grants.</param>
+/// <summary>
+/// A message between peers. It may be lost, delayed, duplicated or reordered, but the driver ensures that it is not
+/// forged.
+/// </summary>
+/// <param name="From">The sender's id.</param>
+/// <param name="To">The receiver's id.</param>
+/// <param name="Term">
+/// The sender's term, or the proposed term in a <see cref="PreVoteRequest"/> and in a granted
+/// <see cref="PreVoteAnswer"/>.
+/// </param>
 internal abstract record RaftMessage(string From, string To, long Term)
 {
-    /// <summary>The priority with which a candidacy waits at the sender; null when none does or the sender is not eligible.</summary>
+    /// <summary>
+    /// The priority of the candidacy waiting at the sender; null if there is none or the sender is not a voter.
+    /// </summary>
     public int? BidPriority { get; init; }
 
-    /// <summary>Of the node that stands there; empty when none does.</summary>
+    /// <summary>The node id of the candidacy waiting at the sender; empty if there is none.</summary>
     public string BidName { get; init; } = string.Empty;
 }
 
-/// <summary>Would you vote for me? (thesis, section 9.6)</summary>
-/// <param name="From">Sender.</param>
-/// <param name="To">Receiver.</param>
-/// <param name="Term">The term that the sender would campaign in: its own plus one.</param>
-/// <param name="Campaign">Tells the answers to this campaign from late ones to an earlier campaign for the same term.</param>
-/// <param name="LastIndex">Index of the sender's last entry.</param>
-/// <param name="LastTerm">Term of the sender's last entry.</param>
+/// <summary>
+/// The Pre-Vote request: checks whether the receiver would grant its vote (Raft thesis, section 9.6).
+/// </summary>
+/// <param name="From">The sender's id.</param>
+/// <param name="To">The receiver's id.</param>
+/// <param name="Term">The term that the sender would campaign in, at least its current term plus one.</param>
+/// <param name="Campaign">
+/// Distinguishes responses to this campaign from late responses to an earlier one for the same term.
+/// </param>
+/// <param name="LastIndex">The index of the sender's last entry.</param>
+/// <param name="LastTerm">The term of the sender's last entry.</param>
 internal sealed record PreVoteRequest(string From, string To, long Term, long Campaign, long LastIndex, long LastTerm)
     : RaftMessage(From, To, Term);
 
-/// <summary>Answer to <see cref="PreVoteRequest"/>; binds nobody.</summary>
+/// <summary>The response to <see cref="PreVoteRequest"/>. It is not binding.</summary>
 internal sealed record PreVoteAnswer(string From, string To, long Term, long Campaign, bool Granted)
     : RaftMessage(From, To, Term);
 
-/// <summary>Vote for me.</summary>
-/// <param name="From">Sender.</param>
-/// <param name="To">Receiver.</param>
+/// <summary>The RequestVote RPC.</summary>
+/// <param name="From">The sender's id.</param>
+/// <param name="To">The receiver's id.</param>
 /// <param name="Term">The term that the sender campaigns in.</param>
-/// <param name="LastIndex">Index of the sender's last entry.</param>
-/// <param name="LastTerm">Term of the sender's last entry.</param>
-/// <param name="Released">The latest term that the sender knows to have been given back: no lease of it or of an older one is to be waited for. Below zero for none.</param>
+/// <param name="LastIndex">The index of the sender's last entry.</param>
+/// <param name="LastTerm">The term of the sender's last entry.</param>
+/// <param name="Released">
+/// The latest term that the sender knows was released; negative if there is none. The receiver need not wait for the
+/// lease of that term or an older one.
+/// </param>
 internal sealed record VoteRequest(string From, string To, long Term, long LastIndex, long LastTerm, long Released)
     : RaftMessage(From, To, Term);
 
-/// <summary>Answer to <see cref="VoteRequest"/>.</summary>
+/// <summary>The response to <see cref="VoteRequest"/>.</summary>
 internal sealed record VoteAnswer(string From, string To, long Term, bool Granted)
     : RaftMessage(From, To, Term);
 
-/// <summary>Who waits for the seat, as far as the leader knows.</summary>
+/// <summary>A peer at which a candidacy is waiting for leadership, as known to the leader.</summary>
 internal sealed record WaitingPeer(string Id, int Priority)
 {
-    /// <summary>Of the node that waits there.</summary>
+    /// <summary>The node id of the waiting candidacy.</summary>
     public string Name { get; init; } = string.Empty;
 }
 
-/// <summary>Tells the leader that a candidacy waits here now, or none any more: between heartbeats nothing else would.</summary>
+/// <summary>Notifies the leader that the sender's candidacy changed, without waiting for the next heartbeat.</summary>
 internal sealed record Waits(string From, string To, long Term)
     : RaftMessage(From, To, Term);
 
-/// <summary>Entries for a follower, a heartbeat, or both.</summary>
-/// <param name="From">The leader.</param>
-/// <param name="To">Receiver.</param>
+/// <summary>The AppendEntries RPC: log entries, a heartbeat, or both.</summary>
+/// <param name="From">The leader's id.</param>
+/// <param name="To">The receiver's id.</param>
 /// <param name="Term">The leader's term.</param>
-/// <param name="PrevIndex">Index of the entry before <paramref name="Entries"/>.</param>
-/// <param name="PrevTerm">Its term.</param>
-/// <param name="Entries">May be empty.</param>
+/// <param name="PrevIndex">The index of the entry preceding <paramref name="Entries"/>.</param>
+/// <param name="PrevTerm">The term of the entry at <paramref name="PrevIndex"/>.</param>
+/// <param name="Entries">The entries to append; may be empty.</param>
 /// <param name="Commit">The leader's commit index.</param>
-/// <param name="Round">Number of the heartbeat round that this message belongs to; 0 for none.</param>
-/// <param name="Lease">For how long the receiver promises to vote for nobody else, from when it receives this; zero for no promise.</param>
-/// <param name="Line">Who waits for the seat; empty where <paramref name="Lease"/> is zero.</param>
+/// <param name="Round">The heartbeat round that this message belongs to; 0 for none.</param>
+/// <param name="Lease">
+/// How long after receipt the receiver promises not to vote for another candidate; zero for no promise.
+/// </param>
+/// <param name="Line">The peers waiting for leadership; empty if <paramref name="Lease"/> is zero.</param>
 internal sealed record Append(
     string From,
     string To,
@@ -76,27 +93,32 @@ internal sealed record Append(
     IReadOnlyList<WaitingPeer> Line)
     : RaftMessage(From, To, Term);
 
-/// <summary>Answer to <see cref="Append"/> and to <see cref="InstallSnapshot"/>.</summary>
-/// <param name="From">Sender.</param>
-/// <param name="To">Receiver.</param>
-/// <param name="Term">The sender's term; a higher one than asked with is all that counts of this answer.</param>
-/// <param name="Matched">Whether the entry before the sent ones was found.</param>
-/// <param name="Match">If so, up to where the log is known to be the leader's.</param>
-/// <param name="Previous">The <see cref="Append.PrevIndex"/> that this answers.</param>
-/// <param name="Hint">If not, the last index at which both logs may still be the same.</param>
-/// <param name="Round">The <see cref="Append.Round"/> that this answers.</param>
+/// <summary>The response to <see cref="Append"/> and <see cref="InstallSnapshot"/>.</summary>
+/// <param name="From">The sender's id.</param>
+/// <param name="To">The receiver's id.</param>
+/// <param name="Term">The sender's term. If it is higher than the request's, the other fields are ignored.</param>
+/// <param name="Matched">Whether the log contains the entry preceding the sent entries.</param>
+/// <param name="Match">On success, the highest index known to match the leader's log.</param>
+/// <param name="Previous">The <see cref="Append.PrevIndex"/> of the request.</param>
+/// <param name="Hint">On rejection, the last index at which the logs may still match.</param>
+/// <param name="Round">The <see cref="Append.Round"/> of the request.</param>
 internal sealed record AppendAnswer(
     string From, string To, long Term, bool Matched, long Match, long Previous, long Hint, long Round)
     : RaftMessage(From, To, Term);
 
-/// <summary>The leader's snapshot, for a follower that needs entries which the leader no longer has.</summary>
+/// <summary>The InstallSnapshot RPC, for a follower that needs entries the leader has already compacted.</summary>
 internal sealed record InstallSnapshot(string From, string To, long Term, Snapshot Snapshot)
     : RaftMessage(From, To, Term);
 
-/// <summary>Campaign now: the leader of this term is one no more (thesis, section 3.10).</summary>
+/// <summary>
+/// Instructs the receiver to campaign immediately because the leader of this term has stepped down (leadership
+/// transfer, Raft thesis, section 3.10).
+/// </summary>
 internal sealed record TimeoutNow(string From, string To, long Term)
     : RaftMessage(From, To, Term);
 
-/// <summary>The leader of this term gave the seat back: no lease of it is to be waited for.</summary>
+/// <summary>
+/// Announces that the leader of this term released its lease, so peers need not wait for it to expire.
+/// </summary>
 internal sealed record SeatReleased(string From, string To, long Term)
     : RaftMessage(From, To, Term);

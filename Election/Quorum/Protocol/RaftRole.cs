@@ -1,15 +1,15 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>What a peer is at the moment.</summary>
+/// <summary>A peer's current Raft role.</summary>
 internal enum RaftRole
 {
     Follower,
 
-    /// <summary>Asks whether it would be voted for.</summary>
+    /// <summary>The peer is running a Pre-Vote to check whether it could win.</summary>
     PreCandidate,
 
     Candidate,
 
-    /// <summary>Won its term; whether it was <see cref="Elected"/> yet is another matter.</summary>
+    /// <summary>The peer won its term. <see cref="Elected"/> may not have been raised yet.</summary>
     Leader,
 }

@@ -1,32 +1,37 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>What one peer of a group is told at its start. All peers of a group have the same lists.</summary>
+/// <summary>
+/// The configuration of one peer in a Raft group. All peers of a group must have the same peer lists.
+/// </summary>
 internal sealed record RaftSettings
 {
-    /// <summary>Id of this peer; one of <see cref="Peers"/>.</summary>
+    /// <summary>This peer's id, which must be in <see cref="Peers"/>.</summary>
     public required string Self { get; init; }
 
-    /// <summary>All peers, this one included. The list never changes.</summary>
+    /// <summary>All peers, including this one. The list never changes.</summary>
     public required IReadOnlyList<string> Peers { get; init; }
 
-    /// <summary>Who may stand and vote from the start; null means all.</summary>
+    /// <summary>The initial voters; null means all peers.</summary>
     public IReadOnlyList<string>? InitialEligible { get; init; }
 
-    /// <summary>The k-th in rank campaigns k slots after a vacancy: above the time of three round trips and two writes to disk.</summary>
+    /// <summary>
+    /// The peer with rank k campaigns k slots after the lease becomes free. A slot should exceed three round trips plus
+    /// two disk writes.
+    /// </summary>
     public TimeSpan Slot { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How long one campaign, or one hand-over, waits for answers.</summary>
+    /// <summary>How long a campaign or a leadership transfer waits for responses.</summary>
     public TimeSpan CampaignTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>After what silence entries are sent to a follower again.</summary>
+    /// <summary>How long the leader waits for a follower's response before it resends entries.</summary>
     public TimeSpan ResendPeriod { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Entries in one message, at most.</summary>
+    /// <summary>The maximum number of entries in one message.</summary>
     public int MostEntries { get; init; } = 64;
 
-    /// <summary>Bytes of entries in one message, at most; a single larger entry goes alone.</summary>
+    /// <summary>The maximum bytes of entry data in one message. A single larger entry is sent on its own.</summary>
     public int MostBytes { get; init; } = 256 * 1024;
 
-    /// <summary>Entries that wait for a majority, at most; further proposals are refused.</summary>
+    /// <summary>The maximum number of uncommitted entries. Further proposals are rejected.</summary>
     public int MostUncommitted { get; init; } = 1024;
 }

@@ -1,14 +1,15 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <content>Campaigns and votes: paper, sections 5.2 and 5.4.1; pre-votes: thesis, section 9.6.</content>
+/// <content>Leader election (Raft paper, sections 5.2 and 5.4.1) and Pre-Vote (Raft thesis, section 9.6).</content>
 internal sealed partial class RaftState
 {
     private Campaign? _campaign;
     private long _campaigns;
 
     /// <summary>
-    /// The k-th in rank stands k slots after the vacancy, so that a vacancy is no rush and the best is first. The
-    /// random part parts those who rank themselves the same, because they know different lines.
+    /// Schedules the peer with rank k to campaign k slots after the lease becomes free, so that the best candidate
+    /// campaigns first and uncontested. Jitter separates peers that compute the same rank from different views of the
+    /// queue.
     /// </summary>
     private void PlanCampaign(TimeSpan now)
     {
@@ -45,8 +46,8 @@ internal sealed partial class RaftState
         PlanNextCampaign(now);
         foreach (var peer in Others(Eligible))
         {
-            // Whoever gave it back said so once, and that may be lost: each who stands says it again. In a message that
-            // peers of older builds understand: a pre-vote that they cannot read would be none.
+            // The original release notification may have been lost, so every candidate repeats it. It is a separate
+            // message because peers running older builds could not parse a Pre-Vote request that included it.
             if (_promise.Released >= 0)
                 Send(new SeatReleased(_settings.Self, peer, _promise.Released));
             Send(new PreVoteRequest(_settings.Self, peer, NextTerm, _campaign.Number, _log.LastIndex, _log.LastTerm));
@@ -70,7 +71,7 @@ internal sealed partial class RaftState
             BecomeLeader(now);
     }
 
-    /// <summary>A split vote is not repeated: whoever ranks higher tries again first.</summary>
+    /// <summary>Schedules the retry by rank, so that a split vote does not repeat.</summary>
     private void PlanNextCampaign(TimeSpan now) =>
         _campaignAt = now + _settings.CampaignTimeout + (_settings.Slot * (Rank() + _random.NextDouble()));
 
@@ -87,7 +88,7 @@ internal sealed partial class RaftState
     {
         if (!answer.Granted && answer.Term > Term)
         {
-            // Only a candidate asks: it stands again in the next slot, with a term that can be voted for.
+            // Adopt the higher term and campaign again in the next slot, with a term that peers can vote for.
             BecomeFollower(now, answer.Term, null);
             return;
         }
@@ -127,7 +128,7 @@ internal sealed partial class RaftState
             return;
         }
 
-        // A peer that is bound by a promise refuses in its own, lower term: an answer all the same.
+        // A peer bound by a lease promise rejects with its own, lower term. That still counts as a response.
         if (Role != RaftRole.Candidate || (answer.Granted && answer.Term != Term))
             return;
         if (_campaign!.Count(answer.From, answer.Granted))

@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <content>The follower's side of the log: paper, figure 2 (AppendEntries RPC) and section 5.3.</content>
+/// <content>Log replication on the follower: Raft paper, figure 2 (AppendEntries RPC) and section 5.3.</content>
 internal sealed partial class RaftState
 {
     private void Follow(TimeSpan now, Append append)
@@ -15,12 +15,13 @@ internal sealed partial class RaftState
             _out.Events.Add(new LeaderSeen(append.Term, append.From, _promise.Until));
         }
 
-        // Who promises nothing must not confirm a lease.
+        // A follower must not confirm a lease that it did not promise.
         var round = promised || append.Lease <= TimeSpan.Zero ? append.Round : 0;
         var matched = append.PrevIndex < _log.SnapshotIndex || _log.TermAt(append.PrevIndex) == append.PrevTerm;
         if (matched)
             Merge(append);
-        // All that was ever committed is before what a leader has committed of its own term; its lease is promised anew.
+        // A commit in the leader's own term covers every entry ever committed, and the lease promise has been renewed,
+        // so the lost state is fully recovered.
         if (HasForgotten && promised && matched && Commit >= append.Commit && _log.TermAt(Commit) == append.Term)
             HasForgotten = false;
         var match = Math.Max(append.PrevIndex + append.Entries.Count, Commit);
@@ -28,7 +29,9 @@ internal sealed partial class RaftState
             _settings.Self, append.From, Term, matched, matched ? match : 0, append.PrevIndex, matched ? 0 : Hint(append), round));
     }
 
-    /// <summary>Whether a message of a leader is one of this term's; a leader of the past is told so.</summary>
+    /// <summary>
+    /// Accepts the sender as leader if its term is current. A stale leader receives a rejection with the current term.
+    /// </summary>
     private bool Accept(TimeSpan now, RaftMessage message)
     {
         if (message.Term < Term)
@@ -49,19 +52,19 @@ internal sealed partial class RaftState
     {
         foreach (var entry in append.Entries)
         {
-            // What the snapshot stands for is committed, hence the same as the leader's.
+            // Entries covered by the snapshot are committed and therefore match the leader's.
             if (entry.Index <= _log.SnapshotIndex)
                 continue;
             var term = _log.TermAt(entry.Index);
             if (term == entry.Term)
                 continue;
-            // Only a conflict cuts: an append that was overtaken must not take back what a later one brought.
+            // Truncate only on a conflict: a reordered request must not remove entries that a later one appended.
             if (term is not null)
                 Cut(entry.Index);
             Add(entry);
         }
 
-        // Behind the sent entries this log may differ from the leader's.
+        // Beyond the entries in this request, the log may differ from the leader's.
         Commit = Math.Max(Commit, Math.Min(append.Commit, append.PrevIndex + append.Entries.Count));
     }
 
@@ -73,7 +76,10 @@ internal sealed partial class RaftState
         _eligibility.CutFrom(index);
     }
 
-    /// <summary>Skips whole terms that the leader cannot have here (paper, end of section 5.3).</summary>
+    /// <summary>
+    /// Computes the rejection hint, skipping entries whose terms the leader cannot have at those indexes (Raft paper,
+    /// end of section 5.3).
+    /// </summary>
     private long Hint(Append append)
     {
         var hint = Math.Min(append.PrevIndex - 1, LastIndex);

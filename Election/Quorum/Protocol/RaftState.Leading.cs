@@ -1,21 +1,24 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <content>Being the leader: heartbeat rounds, the lease, and its end.</content>
+/// <content>The leader role: heartbeat rounds, the lease, and stepping down.</content>
 internal sealed partial class RaftState
 {
     private Seat? _seat;
 
     /// <summary>
-    /// Sends a heartbeat round now. With a lease, each peer that confirms it has promised to vote for nobody else for
-    /// so long; without (zero) it only confirms, for a read, that this peer still led when the round was sent.
+    /// Sends a heartbeat round. Each peer that confirms it promises not to vote for another candidate for the lease
+    /// duration. With a duration of zero, the round only confirms for a read that this peer was still the leader when
+    /// it was sent.
     /// </summary>
-    /// <returns>The number by which <see cref="RoundConfirmed"/> tells of it; 0 when this peer does not lead that term.</returns>
+    /// <returns>
+    /// The round number that <see cref="RoundConfirmed"/> will report; 0 if this peer does not lead that term.
+    /// </returns>
     public long Beat(TimeSpan now, long term, TimeSpan lease)
     {
-        // Who gave the seat back told others that its lease is over: it must never have another one in that term.
+        // A leader that is releasing has announced the end of its lease and must never extend it in that term.
         if (_seat is not { Releasing: false } seat || seat.Term != term)
             return 0;
-        // The leader is a voter as well, and is bound like the others, from before anybody else can be.
+        // The leader is also a voter, so it makes the promise itself before any follower can.
         _promise.Keep(now, Term, lease);
         var round = seat.Rounds.Open(now, lease);
         foreach (var peer in Others(_settings.Peers))
@@ -64,7 +67,7 @@ internal sealed partial class RaftState
 
         if (_seat != seat || now < seat.ResendAt)
             return;
-        // Until it is elected nobody renews for it, and its first rounds may have been lost.
+        // The driver does not renew until Elected is raised, and the first rounds may have been lost.
         if (seat is { Announced: false, Releasing: false })
             Beat(now, Term, seat.Bid.Lease);
         if (_seat == seat)
@@ -72,8 +75,8 @@ internal sealed partial class RaftState
     }
 
     /// <summary>
-    /// The promises given to a term outlive it. Where the driver does not trust in it, because it was never told of it or has
-    /// given it back, the others need not wait for their end; else the driver says when (<see cref="Disown"/>).
+    /// Ends this peer's leadership. Lease promises outlive the term, so they are released now if the driver was never
+    /// granted the term or has released it. Otherwise they remain until the driver calls <see cref="Disown"/>.
     /// </summary>
     private void Leave(TimeSpan now, Seat seat, LostBecause because)
     {
@@ -86,7 +89,9 @@ internal sealed partial class RaftState
             _promise.Release(seat.Term);
     }
 
-    /// <summary>Nobody confirmed for a lease, or nobody asked for it: others may have been elected.</summary>
+    /// <summary>
+    /// Steps down because no round was confirmed for a lease duration, so another peer may have been elected.
+    /// </summary>
     private void RunOut(TimeSpan now, Seat seat)
     {
         _reach.Answered(1 + Others(Eligible).Count(p => seat.IsInReach(p, now)), Eligible.Count);
@@ -106,12 +111,14 @@ internal sealed partial class RaftState
         Announce(now, seat);
     }
 
-    /// <summary>The seat is held when the term's first entry is committed and a lease is confirmed.</summary>
+    /// <summary>
+    /// Raises <see cref="Elected"/> once the term's first entry is committed and a lease is confirmed.
+    /// </summary>
     private void Announce(TimeSpan now, Seat seat)
     {
         if (seat.Announced || seat.Releasing || Commit < seat.FirstIndex || seat.ConfirmedAt is not { } anchor)
             return;
-        // Catching up with the log may have used up the first lease.
+        // Bringing the followers' logs up to date may have consumed most of the first lease.
         if (now - anchor > seat.Bid.Lease / 2 && !seat.Refreshed)
         {
             seat.Refreshed = true;

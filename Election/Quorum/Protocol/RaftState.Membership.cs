@@ -2,12 +2,11 @@ using System.Text;
 
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <content>Who is eligible, changed by one peer at a time: thesis, section 4.1.</content>
+/// <content>Single-server membership changes: Raft thesis, section 4.1.</content>
 internal sealed partial class RaftState
 {
     /// <summary>
-    /// Lets a peer of the list stand and vote from now on; it is one of those that a majority is counted of as soon as
-    /// the entry is in the log.
+    /// Promotes a peer from the peer list to voter. It counts toward majorities as soon as the entry is appended.
     /// </summary>
     public Proposal MakeEligible(TimeSpan now, long term, string peer)
     {
@@ -18,8 +17,8 @@ internal sealed partial class RaftState
         if (_eligibility.Has(peer))
             return Refusal.AlreadyEligible;
         var seat = _seat!;
-        // Majorities of two lists that follow each other overlap, those of a list and the next but one need not. The
-        // same holds of a lease: it is kept by a majority of the list under which it was confirmed.
+        // Majorities of consecutive configurations overlap, but those of configurations two changes apart need not.
+        // This also applies to the lease, which is guaranteed by a majority of the configuration that confirmed it.
         if (_eligibility.ChangedAt > Commit || seat.CoveredEnd < seat.TrustEnd)
             return Refusal.ChangePending;
         if (!seat.IsInReach(peer, now) || seat.Followers[peer].Match + _settings.MostEntries < Commit)

@@ -1,18 +1,21 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <content>
-/// The news that nobody trusts in a term any more. Who does not hear it waits for the end of that term's lease, and votes
-/// for nobody before: it is said again until somebody leads, by who gave the term back and by each who stands.
-/// </content>
+/// <content>Propagates the release of a lease. A peer that misses the notification grants no vote until the lease
+/// expires, so both the releasing peer and every candidate repeat it until there is a new leader.</content>
 internal sealed partial class RaftState
 {
-    /// <summary>Each pause is twice the one before, up to this.</summary>
+    /// <summary>The upper bound of the resend delay, which doubles after each attempt.</summary>
     private static readonly TimeSpan LongestRepeatPause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Far above what a connection needs to come back; who is cut off for longer hears it from whoever stands.</summary>
+    /// <summary>
+    /// How long a release is resent, which far exceeds the time to reconnect. A peer that is partitioned for longer
+    /// learns of it from the next candidate.
+    /// </summary>
     private static readonly TimeSpan LongestRepeating = TimeSpan.FromSeconds(30);
 
-    /// <summary>The term that was <see cref="Lost"/> while the driver trusted in it; below zero for none.</summary>
+    /// <summary>
+    /// The term that was lost while the driver still relied on it; negative if there is none.
+    /// </summary>
     private long _lostTerm = -1;
     private TimeSpan _lostLease;
     private TimeSpan _repeatAt = TimeSpan.MaxValue;
@@ -20,8 +23,9 @@ internal sealed partial class RaftState
     private TimeSpan _repeatEnd;
 
     /// <summary>
-    /// The driver has ended all trust in a term that it was told to be <see cref="Lost"/>. Another peer's higher term took
-    /// it, but no majority: those that promised their votes to this one would keep the promise to the end of the lease.
+    /// Releases a term that was reported as lost, once the driver has stepped down. A peer with a higher
+    /// term can depose the leader without winning a majority, and the voters would otherwise stay bound until the lease
+    /// expires.
     /// </summary>
     public void Disown(TimeSpan now, long term)
     {
@@ -30,7 +34,8 @@ internal sealed partial class RaftState
         _lostTerm = -1;
         if (Leader is not null)
         {
-            // A majority is free, or it would not lead. If it dies at once the others are needed too: who stands tells them.
+            // A new leader implies that a majority is no longer bound. If that leader fails immediately, the next
+            // candidate notifies the remaining peers.
             _promise.Release(term);
             return;
         }
@@ -40,7 +45,7 @@ internal sealed partial class RaftState
             PlanCampaign(now);
     }
 
-    /// <summary>The leader's process has ended, as was seen on its machine: what it cannot say any more is said for it.</summary>
+    /// <summary>Releases the lease on behalf of a leader whose process was observed to exit on its machine.</summary>
     public void Bury(TimeSpan now, long term)
     {
         if (term != Term || Leader is null || Leader == _settings.Self)
@@ -50,7 +55,7 @@ internal sealed partial class RaftState
         RepeatReleased(now, LongestRepeating);
     }
 
-    /// <summary>Tells all that a term of this peer is over, unless they were told.</summary>
+    /// <summary>Notifies all peers that this peer's term was released, unless the release is already known.</summary>
     private void TellReleased(TimeSpan now, long term, TimeSpan lease)
     {
         if (!_promise.Release(term))

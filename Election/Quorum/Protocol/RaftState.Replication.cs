@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <content>The leader's side of the log: paper, sections 5.3 and 5.4.2.</content>
+/// <content>Log replication on the leader: Raft paper, sections 5.3 and 5.4.2.</content>
 internal sealed partial class RaftState
 {
     private Proposal Propose(TimeSpan now, long term, EntryKind kind, byte[] data)
@@ -26,8 +26,8 @@ internal sealed partial class RaftState
     }
 
     /// <summary>
-    /// Entries carry no lease: a leader that nobody renews would otherwise keep its seat by what is written or sent
-    /// again.
+    /// Sends new entries to all reachable followers. These messages carry no lease; otherwise writes and resends would
+    /// keep alive a leader that no longer renews.
     /// </summary>
     private void SendAll(TimeSpan now, Seat seat)
     {
@@ -49,7 +49,7 @@ internal sealed partial class RaftState
                 SendSnapshot(now, seat, peer, follower);
             if (round == 0)
                 return;
-            // The lease is confirmed all the same, by a heartbeat that every log matches.
+            // The follower can still confirm the lease, through a heartbeat at index 0, which every log matches.
             previous = 0;
             previousTerm = 0;
             sends = false;
@@ -58,7 +58,7 @@ internal sealed partial class RaftState
         var entries = sends && follower.TakesEntries
             ? _log.From(follower.Next, _settings.MostEntries, _settings.MostBytes)
             : [];
-        // What is committed behind the sent entries, the follower cannot take from this message.
+        // This message cannot advance the follower's commit index beyond the entries that it carries.
         var tells = Math.Min(Commit, previous + entries.Count);
         if (round == 0 && entries.Count == 0 && tells <= follower.CommitSent)
             return;
@@ -101,8 +101,8 @@ internal sealed partial class RaftState
     }
 
     /// <summary>
-    /// An entry of this term is committed when a majority has it, and all before it with it; one of an earlier term is
-    /// never counted by itself (paper, figure 8).
+    /// Advances the commit index to the last entry of the current term that a majority has stored. Entries from earlier
+    /// terms are never committed by counting replicas (Raft paper, figure 8).
     /// </summary>
     private void Committed(TimeSpan now, Seat seat)
     {
@@ -120,7 +120,10 @@ internal sealed partial class RaftState
         Announce(now, seat);
     }
 
-    /// <summary>At once: followers show who leads, and answer while nobody does, by what they know to be committed.</summary>
+    /// <summary>
+    /// Sends the commit index immediately, because followers use their committed state to report the leader and to
+    /// serve reads while there is none.
+    /// </summary>
     private void TellCommit(TimeSpan now, Seat seat)
     {
         foreach (var (peer, follower) in seat.Followers)

@@ -1,15 +1,21 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <content>Snapshots keep the log from growing without bound: paper, section 7.</content>
+/// <content>Log compaction: Raft paper, section 7.</content>
 internal sealed partial class RaftState
 {
-    /// <summary>The driver's state machine after the entry at <paramref name="index"/>, which stands for the log up to there.</summary>
-    /// <param name="index">At most the last committed entry that the driver was given.</param>
-    /// <param name="data">Given back by <see cref="Ready.Restores"/>, here after a restart or at a follower.</param>
+    /// <summary>
+    /// Replaces the log up to <paramref name="index"/> with a snapshot of the driver's state machine.
+    /// </summary>
+    /// <param name="index">
+    /// The last entry in the snapshot. It must already have been handed to the driver as committed.
+    /// </param>
+    /// <param name="data">
+    /// The serialized state machine, restored after a restart or on a follower (<see cref="Ready.Restores"/>).
+    /// </param>
     public void Compact(long index, byte[] data)
     {
         if (index > _out.AppliedTo)
-            throw new ArgumentOutOfRangeException(nameof(index), index, $"Only entries up to {_out.AppliedTo} were given to the state machine.");
+            throw new ArgumentOutOfRangeException(nameof(index), index, $"Only entries up to {_out.AppliedTo} have been applied to the state machine.");
         if (index <= _log.SnapshotIndex)
             return;
         var snapshot = new Snapshot(index, _log[index].Term, _eligibility.At(index), data);
@@ -20,7 +26,7 @@ internal sealed partial class RaftState
 
     private void SendSnapshot(TimeSpan now, Seat seat, string peer, Progress follower)
     {
-        // It is large: not with every heartbeat.
+        // Snapshots are large, so they are not resent with every heartbeat.
         if (follower.SnapshotSentAt > TimeSpan.MinValue && now - follower.SnapshotSentAt < _settings.ResendPeriod * 4)
             return;
         follower.SentSnapshot(now);

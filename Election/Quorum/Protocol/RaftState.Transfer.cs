@@ -1,15 +1,15 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <content>Giving the seat back, to the best that waits: thesis, section 3.10.</content>
+/// <content>Leadership transfer to the best waiting peer: Raft thesis, section 3.10.</content>
 internal sealed partial class RaftState
 {
     /// <summary>
-    /// Gives the seat back; the driver has ended all trust in the term before. The best waiting peer is brought up to
-    /// date and told to campaign, all others that no lease is left to wait for; where nobody waits, or the best does
-    /// not answer within <see cref="RaftSettings.CampaignTimeout"/>, the seat is simply free. <see cref="Lost"/> tells
-    /// of the end.
+    /// Releases the lease; the driver must already have stepped down. The best waiting peer is brought up to date and
+    /// sent <see cref="TimeoutNow"/>, and all others are notified of the release. If no peer is waiting, or the best
+    /// does not respond within <see cref="RaftSettings.CampaignTimeout"/>, the lease simply becomes free.
+    /// <see cref="Lost"/> is raised on completion.
     /// </summary>
-    /// <returns>False when this peer does not lead that term, or gives it back already.</returns>
+    /// <returns>False if this peer does not lead that term or is already releasing it.</returns>
     public bool Transfer(TimeSpan now, long term)
     {
         if (_seat is not { Releasing: false } seat || seat.Term != term)
@@ -22,7 +22,7 @@ internal sealed partial class RaftState
     {
         seat.ReleaseBy = now + within;
         seat.ChooseAt = now + _settings.Slot;
-        // Nor is the driver told of a round that was confirmed a moment before: it would trust anew.
+        // Discard rounds that were just confirmed as well; reporting them would extend the driver's trust window.
         seat.Rounds.Clear();
         _out.Events.RemoveAll(e => e is RoundConfirmed);
         AddOwn(EntryKind.Released, []);
@@ -33,7 +33,7 @@ internal sealed partial class RaftState
 
     private void TryHandOver(TimeSpan now, Seat seat)
     {
-        // Who waits is told with the answers: a better one than those that are known may be among those under way.
+        // Responses carry each peer's candidacy, so one still in flight may reveal a better successor.
         if (now < seat.ChooseAt && Others(_settings.Peers).Any(p => seat.IsInReach(p, now) && !IsUpToDate(seat, p)))
             return;
         var successor = BestSuccessor(now, seat, upToDate: false);
@@ -60,7 +60,7 @@ internal sealed partial class RaftState
         BecomeFollower(now, Term, null, LostBecause.Released);
         _out.Events.Add(new SeatVacated(Term));
         RepeatReleased(now, seat.Bid.Lease);
-        // Another candidacy of this very peer is the best: a term of its own all the same.
+        // The best successor is another candidacy at this peer, which still needs a new term.
         if (successor == _settings.Self)
             StartVote(now);
     }
@@ -70,7 +70,8 @@ internal sealed partial class RaftState
         var bound = _promise.HoldsAt(now);
         if (!_promise.Release(term))
             return;
-        // A late answer to an old campaign may have brought a higher term: it was bound all the same, and slept until then.
+        // A late response to an old campaign may have raised this peer's term while it was still bound by the promise,
+        // so its campaign must be rescheduled in that case too.
         if (term >= Term)
             BecomeFollower(now, term, null);
         else if (bound && Role == RaftRole.Follower)

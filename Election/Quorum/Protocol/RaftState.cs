@@ -1,14 +1,14 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>
-/// One peer of one group: Raft (extended version of the paper, 2014; Ongaro's thesis) without clock, network, disk or
-/// thread. The driver calls one method at a time, with its monotonic time, and does what <see cref="TakeReady"/> says
-/// before the next call.
+/// The Raft state machine of one peer in one group (extended Raft paper, 2014; Ongaro's thesis). Like etcd/raft, it has
+/// no clock, network, disk or thread. The driver calls one method at a time, passing its monotonic time, and processes
+/// <see cref="TakeReady"/> before the next call.
 /// </summary>
 /// <remarks>
-/// Beyond the paper: a follower promises the leader's lease with each leased round and votes for nobody until its end,
-/// unless the leader itself gave the seat back; a leader sends heartbeats only when it is asked to
-/// (<see cref="Beat"/>), so that a term ends when nobody renews it; only peers for which a candidacy waits stand.
+/// It differs from the paper in three ways. A follower that confirms a heartbeat with a lease grants no vote until the
+/// lease expires or is released. A leader sends heartbeats only on request (<see cref="Beat"/>), so a term
+/// ends if it is not renewed. Only peers with a waiting candidacy campaign.
 /// </remarks>
 internal sealed partial class RaftState
 {
@@ -25,10 +25,12 @@ internal sealed partial class RaftState
     private Bid? _bid;
     private TimeSpan _campaignAt;
 
-    /// <param name="settings">See <see cref="RaftSettings"/>.</param>
-    /// <param name="restored">What was found on disk.</param>
-    /// <param name="random">For timeouts.</param>
-    /// <param name="now">The driver's monotonic time; the full lease after a start counts from here.</param>
+    /// <param name="settings">The configuration of this peer.</param>
+    /// <param name="restored">The state read from disk.</param>
+    /// <param name="random">The source of jitter for election timeouts.</param>
+    /// <param name="now">
+    /// The driver's monotonic time. A restored lease promise runs for its full duration from here.
+    /// </param>
     public RaftState(RaftSettings settings, RestoredState restored, Random random, TimeSpan now)
     {
         _settings = settings;
@@ -37,11 +39,11 @@ internal sealed partial class RaftState
         _eligibility = new Eligibility(restored.Snapshot?.Eligible ?? settings.InitialEligible ?? settings.Peers);
         foreach (var entry in _log.From(_log.FirstIndex))
             _eligibility.Appended(entry);
-        // A crash may have come between an entry and the term that was to be stored with it.
+        // The peer may have crashed between persisting an entry and persisting its term.
         Term = Math.Max(restored.HardState?.Term ?? 0, _log.LastTerm);
         _vote = restored.HardState is { } hard && hard.Term == Term ? hard.Vote : null;
         _promise = new LeasePromise(Term, restored.HardState?.Promised ?? TimeSpan.Zero, now);
-        // Committed or not: it was written when all trust in that term had ended.
+        // A release entry is valid even if uncommitted, because it is appended only after the leader has stepped down.
         foreach (var entry in _log.From(_log.FirstIndex).Where(e => e.Kind == EntryKind.Released))
             _promise.Release(entry.Term);
         _waiting = new WaitingPeers(settings.Self);
@@ -55,29 +57,34 @@ internal sealed partial class RaftState
 
     public long Term { get; private set; }
 
-    /// <summary>The leader of <see cref="Term"/> as far as known; this peer itself while it leads.</summary>
+    /// <summary>The leader of <see cref="Term"/>, which may be this peer; null if unknown.</summary>
     public string? Leader { get; private set; }
 
-    /// <summary>Index of the last entry known to be committed.</summary>
+    /// <summary>The index of the last entry known to be committed.</summary>
     public long Commit { get; private set; }
 
     public long LastIndex => _log.LastIndex;
 
-    /// <summary>Who may stand and vote, by the last entry of the log that says so.</summary>
+    /// <summary>The voters according to the latest configuration in the log.</summary>
     public IReadOnlyCollection<string> Eligible => _eligibility.Current;
 
     public bool IsEligible => _eligibility.Has(_settings.Self) && !HasForgotten;
 
-    /// <summary>See <see cref="RestoredState.Forgotten"/>: it neither votes nor stands.</summary>
+    /// <summary>
+    /// Whether this peer lost its persisted state and so neither votes nor campaigns. See
+    /// <see cref="RestoredState.Forgotten"/>.
+    /// </summary>
     public bool HasForgotten { get; private set; }
 
-    /// <summary>Whether this peer won its term and was told to be <see cref="Elected"/>, and has not begun to give it back.</summary>
+    /// <summary>
+    /// Whether this peer has raised <see cref="Elected"/> for its term and has not started to release it.
+    /// </summary>
     public bool Leads => _seat is { Announced: true, Releasing: false };
 
-    /// <summary>Who waits for the seat as far as known, the best first; this peer included.</summary>
+    /// <summary>The peers known to be waiting for leadership, including this one, best first.</summary>
     public IReadOnlyList<WaitingPeer> Line => _waiting.InOrder(_bid, Eligible);
 
-    /// <summary>When <see cref="Tick"/> is due; <see cref="TimeSpan.MaxValue"/> for never.</summary>
+    /// <summary>When <see cref="Tick"/> is next due; <see cref="TimeSpan.MaxValue"/> if nothing is scheduled.</summary>
     public TimeSpan WakeAt
     {
         get
@@ -90,7 +97,7 @@ internal sealed partial class RaftState
 
     private bool MayStand => (_bid is not null || _standsForOthers) && IsEligible;
 
-    /// <summary>Takes a message that the transport has authenticated.</summary>
+    /// <summary>Processes a message that the transport has authenticated.</summary>
     public void Step(TimeSpan now, RaftMessage message)
     {
         if (message.To != _settings.Self || message.From == _settings.Self || !_settings.Peers.Contains(message.From))
@@ -128,7 +135,7 @@ internal sealed partial class RaftState
         }
     }
 
-    /// <summary>Does what is due. May be called at any time.</summary>
+    /// <summary>Processes the timers that are due. May be called at any time.</summary>
     public void Tick(TimeSpan now)
     {
         if (_seat is { } seat)
@@ -143,8 +150,8 @@ internal sealed partial class RaftState
     }
 
     /// <summary>
-    /// A candidacy waits here from now on, or the best of several that wait has changed. It ends with
-    /// <see cref="Withdraw"/> or <see cref="Elected"/>; after the latter the driver calls this again where others wait.
+    /// Sets the candidacy that this peer campaigns for, until <see cref="Withdraw"/> is called or <see cref="Elected"/>
+    /// is raised. After an election, the driver calls this again if other candidacies are waiting.
     /// </summary>
     public void Stand(TimeSpan now, Bid bid)
     {
@@ -157,7 +164,7 @@ internal sealed partial class RaftState
             TellLeader();
     }
 
-    /// <summary>No candidacy waits here any more. A term that was won but not told yet is given back.</summary>
+    /// <summary>Withdraws this peer's candidacy. A term that was won but not yet announced is released.</summary>
     public void Withdraw(TimeSpan now)
     {
         if (_bid is null)
@@ -170,10 +177,12 @@ internal sealed partial class RaftState
         TellLeader();
     }
 
-    /// <summary>Puts a command into the log; only while this peer leads <paramref name="term"/> and was told so.</summary>
+    /// <summary>
+    /// Appends a command to the log. Rejected unless this peer is the announced leader of <paramref name="term"/>.
+    /// </summary>
     public Proposal Propose(TimeSpan now, long term, byte[] data) => Propose(now, term, EntryKind.Command, data);
 
-    /// <summary>What is to be done since the last call; null when nothing.</summary>
+    /// <summary>Returns the work accumulated since the last call, or null if there is none.</summary>
     public Ready? TakeReady() => _out.Take(_log, Commit, new HardState(Term, _vote, _promise.Longest));
 
     private void Send(RaftMessage message)

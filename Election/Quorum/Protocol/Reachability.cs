@@ -1,6 +1,9 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>Says once that too few peers answer, again when their number changes, and once that enough do.</summary>
+/// <summary>
+/// Raises an event when the majority is lost, when the number of reachable peers changes while it is lost, and when it
+/// is restored.
+/// </summary>
 internal sealed class Reachability(Outbox outbox)
 {
     private int? _missing;
@@ -20,6 +23,6 @@ internal sealed class Reachability(Outbox outbox)
         }
     }
 
-    /// <summary>A leader that was heard has a majority, or had one just now.</summary>
+    /// <summary>Records a message from a leader, which implies that a majority is or just was reachable.</summary>
     public void LeaderHeard() => Answered(1, 1);
 }

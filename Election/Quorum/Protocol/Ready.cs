@@ -1,36 +1,42 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>
-/// What the driver has to do, in the order of the members and before the next call: what was sent before it was
-/// stored would be a vote or an entry that a crash takes back.
+/// A batch of work for the driver, to be processed in member order before the next call. State must be persisted before
+/// messages are sent; otherwise a crash could undo a vote or an acknowledged entry.
 /// </summary>
 internal sealed record Ready
 {
-    /// <summary>To be stored; null when unchanged.</summary>
+    /// <summary>The hard state to persist; null if unchanged.</summary>
     public HardState? HardState { get; init; }
 
-    /// <summary>To be stored; entries up to its index may be removed then. Null when unchanged.</summary>
+    /// <summary>
+    /// The snapshot to persist, after which entries up to its index may be removed; null if unchanged.
+    /// </summary>
     public Snapshot? Snapshot { get; init; }
 
-    /// <summary>The snapshot came from the leader: the state machine starts anew from its data, before <see cref="Committed"/>.</summary>
+    /// <summary>
+    /// Whether the snapshot came from the leader. If so, the state machine is restored from it before
+    /// <see cref="Committed"/> is applied.
+    /// </summary>
     public bool Restores { get; init; }
 
     /// <summary>
-    /// All stored entries from this index on are removed and replaced by <see cref="Entries"/>; null when the log is
-    /// unchanged.
+    /// The index from which persisted entries are replaced by <see cref="Entries"/>; null if the log is unchanged.
     /// </summary>
     public long? CutFrom { get; init; }
 
-    /// <summary>To be stored; the first has index <see cref="CutFrom"/>.</summary>
+    /// <summary>The entries to persist, starting at index <see cref="CutFrom"/>.</summary>
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 
-    /// <summary>To be sent once all of the above is on disk.</summary>
+    /// <summary>The messages to send once the hard state, snapshot and entries are on disk.</summary>
     public IReadOnlyList<RaftMessage> Messages { get; init; } = [];
 
-    /// <summary>To be given to the state machine, in this order, once and no more (again after a restart).</summary>
+    /// <summary>
+    /// The entries to apply to the state machine, in order. Each is delivered once, and again after a restart.
+    /// </summary>
     public IReadOnlyList<LogEntry> Committed { get; init; } = [];
 
-    /// <summary>To be told, last.</summary>
+    /// <summary>The events to handle after all other work in the batch.</summary>
     public IReadOnlyList<RaftEvent> Events { get; init; } = [];
 
     public bool MustStore => HardState is not null || Snapshot is not null || CutFrom is not null;

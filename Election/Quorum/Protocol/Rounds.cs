@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>One heartbeat round: who confirmed exactly this one.</summary>
+/// <summary>One heartbeat round and the peers that confirmed it.</summary>
 internal sealed class Round(long number, TimeSpan sentAt, TimeSpan lease)
 {
     public long Number => number;
@@ -13,8 +13,8 @@ internal sealed class Round(long number, TimeSpan sentAt, TimeSpan lease)
 }
 
 /// <summary>
-/// The heartbeat rounds that no majority has confirmed yet. A confirmation counts for its own round only: what was
-/// promised to a later, shorter one says nothing about an earlier one.
+/// The heartbeat rounds that no majority has confirmed yet. A confirmation counts only for its own round, because a
+/// later round may carry a shorter lease duration.
 /// </summary>
 internal sealed class Rounds
 {
@@ -32,7 +32,7 @@ internal sealed class Rounds
         return round;
     }
 
-    /// <summary>Counts a confirmation; null for a round that is settled or forgotten.</summary>
+    /// <summary>Records a confirmation. Returns null if the round is already complete or was evicted.</summary>
     public Round? Confirm(long number, string from)
     {
         var round = _open.Find(r => r.Number == number);

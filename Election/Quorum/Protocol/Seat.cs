@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>What a peer keeps while it is the leader of a term.</summary>
+/// <summary>The volatile state that a peer keeps while it is the leader of a term.</summary>
 internal sealed class Seat(long term, Bid bid, long firstIndex, TimeSpan now)
 {
     public long Term => term;
@@ -8,40 +8,47 @@ internal sealed class Seat(long term, Bid bid, long firstIndex, TimeSpan now)
     /// <summary>The candidacy that won.</summary>
     public Bid Bid => bid;
 
-    /// <summary>Index of the term's first entry.</summary>
+    /// <summary>The index of the term's first entry.</summary>
     public long FirstIndex => firstIndex;
 
     public Dictionary<string, Progress> Followers { get; } = [];
 
     public Rounds Rounds { get; } = new();
 
-    /// <summary>Whether the driver was told.</summary>
+    /// <summary>Whether <see cref="Elected"/> has been raised for this term.</summary>
     public bool Announced { get; set; }
 
-    /// <summary>Whether a round was sent for the announcement because the confirmed one was old.</summary>
+    /// <summary>
+    /// Whether an extra round was sent before the announcement because the confirmed round was too old.
+    /// </summary>
     public bool Refreshed { get; set; }
 
     /// <summary>When the last confirmed round with a lease was sent.</summary>
     public TimeSpan? ConfirmedAt { get; set; }
 
-    /// <summary>When the leader steps down by itself, unless another round is confirmed.</summary>
+    /// <summary>When the leader steps down unless another round is confirmed.</summary>
     public TimeSpan LeaseEnd { get; private set; } = now + bid.Lease;
 
-    /// <summary>Until when the driver may trust at most.</summary>
+    /// <summary>The latest time until which the driver may rely on the lease.</summary>
     public TimeSpan TrustEnd { get; private set; } = TimeSpan.MinValue;
 
-    /// <summary>The same, of rounds that were confirmed since the last change of who is eligible.</summary>
+    /// <summary>
+    /// The latest lease expiry among the rounds confirmed since the last change of the voter configuration.
+    /// </summary>
     public TimeSpan CoveredEnd { get; private set; } = TimeSpan.MinValue;
 
-    /// <summary>Set once the seat is given back: when the hand-over is no longer waited for.</summary>
+    /// <summary>The deadline of the leadership transfer; null until the lease is being released.</summary>
     public TimeSpan? ReleaseBy { get; set; }
 
-    /// <summary>Until when a release waits for the answers of all that are in reach before it chooses; null while it does not.</summary>
+    /// <summary>
+    /// Until when a transfer waits for all reachable followers to respond before it chooses a successor; null if it is
+    /// not waiting.
+    /// </summary>
     public TimeSpan? ChooseAt { get; set; }
 
     public bool Releasing => ReleaseBy is not null;
 
-    /// <summary>When to look for followers that are behind.</summary>
+    /// <summary>When to check next for followers that are behind.</summary>
     public TimeSpan ResendAt { get; set; } = TimeSpan.MaxValue;
 
     public TimeSpan WakeAt
@@ -64,7 +71,9 @@ internal sealed class Seat(long term, Bid bid, long firstIndex, TimeSpan now)
 
     public void EligibilityChanged() => CoveredEnd = TimeSpan.MinValue;
 
-    /// <summary>Whether a follower answered within the last lease: others are only tried with heartbeats.</summary>
+    /// <summary>
+    /// Whether a follower responded within the last lease duration. Other followers receive only heartbeats.
+    /// </summary>
     public bool IsInReach(string peer, TimeSpan at) =>
         Followers.TryGetValue(peer, out var follower) && follower.HeardAt + bid.Lease > at;
 }

@@ -1,8 +1,8 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>Stands for all entries up to <paramref name="Index"/>, which are committed (Raft paper, section 7).</summary>
-/// <param name="Index">The last entry that it stands for.</param>
-/// <param name="Term">That entry's term.</param>
-/// <param name="Eligible">Who may stand and vote as of that entry.</param>
-/// <param name="Data">The state machine of the driver after that entry.</param>
+/// <summary>Replaces all entries up to <paramref name="Index"/>, which are committed (Raft paper, section 7).</summary>
+/// <param name="Index">The index of the last included entry.</param>
+/// <param name="Term">The term of the last included entry.</param>
+/// <param name="Eligible">The voters as of that entry.</param>
+/// <param name="Data">The driver's serialized state machine after that entry.</param>
 internal sealed record Snapshot(long Index, long Term, IReadOnlyList<string> Eligible, byte[] Data);

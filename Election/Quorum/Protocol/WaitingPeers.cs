@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>For which peers a candidacy waits, as far as this peer was told.</summary>
+/// <summary>This peer's view of which peers have a waiting candidacy.</summary>
 internal sealed class WaitingPeers(string self)
 {
     private readonly Dictionary<string, WaitingPeer?> _known = [];
@@ -8,7 +8,7 @@ internal sealed class WaitingPeers(string self)
     public void Heard(string peer, int? priority, string name) =>
         _known[peer] = priority is null ? null : new WaitingPeer(peer, priority.Value) { Name = name };
 
-    /// <summary>The leader's list says of everybody but the leader and oneself whether they wait.</summary>
+    /// <summary>Adopts the leader's wait queue for every peer except the leader and this one.</summary>
     public void Told(IReadOnlyList<WaitingPeer> line, IEnumerable<string> peers, string leader)
     {
         foreach (var peer in peers)
@@ -24,7 +24,10 @@ internal sealed class WaitingPeers(string self)
         }
     }
 
-    /// <summary>How many go before this peer. Of whom nothing is known yet is taken to wait with the usual priority.</summary>
+    /// <summary>
+    /// Returns the number of peers ranked ahead of this one. A peer whose state is unknown is assumed to be waiting
+    /// with the default priority.
+    /// </summary>
     public int RankOf(Bid own, IReadOnlyCollection<string> eligible)
     {
         var me = new WaitingPeer(self, own.Priority) { Name = own.Name };

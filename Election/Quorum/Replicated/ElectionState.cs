@@ -3,27 +3,29 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.Replicated;
 
-/// <summary>What the committed entries of an election add up to: who holds the seat, and the ledger.</summary>
+/// <summary>The replicated state machine of an election: the lease holder and the ledger.</summary>
 internal sealed class ElectionState
 {
-    /// <summary>Of all keys, values and logs together, in characters: a snapshot goes in one message.</summary>
+    /// <summary>
+    /// The maximum total size of all keys, values and logs, in characters. A snapshot must fit in one message.
+    /// </summary>
     public const int LargestLedger = 1024 * 1024;
 
     private readonly SortedDictionary<string, string> _values = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, Queue<string>> _logs = new(StringComparer.Ordinal);
     private long _size;
 
-    /// <summary>The holder of the last term; it may be over.</summary>
+    /// <summary>The holder of the latest term, which may have ended.</summary>
     public Holder? Holder { get; private set; }
 
-    /// <summary>Its term; 0 before the first.</summary>
+    /// <summary>The term of <see cref="Holder"/>; 0 before the first election.</summary>
     public long Term { get; private set; }
 
-    /// <summary>It was given back.</summary>
+    /// <summary>Whether the holder released the lease.</summary>
     public bool Released { get; private set; }
 
     public static ElectionState Load(byte[] bytes) => Bytes.TryRead(bytes, Read)
-        ?? throw new StoreUnavailableException("quorum: the snapshot of the leader cannot be read; run the same version on all peers");
+        ?? throw new StoreUnavailableException("quorum: the leader's snapshot cannot be read; run the same version on all peers");
 
     public byte[] Save() => Bytes.Write(w =>
     {
@@ -62,8 +64,8 @@ internal sealed class ElectionState
     }
 
     /// <summary>
-    /// Whether the ledger has room for it, also when all that is under way comes before: a ledger that outgrew the
-    /// largest record would stop every peer for good.
+    /// Whether the command fits in the ledger after all pending writes are applied. A ledger that exceeded the maximum
+    /// record size would permanently stop every peer.
     /// </summary>
     public bool Fits(LedgerCommand command, long underWay) =>
         _size + underWay + command.Key.Length + command.Text.Length <= LargestLedger;

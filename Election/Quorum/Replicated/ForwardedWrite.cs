@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.Replicated;
 
-/// <summary>A write that a peer which does not lead hands on to the one that does, with the exact term.</summary>
+/// <summary>A write that a follower forwards to the leader, with the term under which it was issued.</summary>
 internal sealed record ForwardedWrite(CandidateId Candidate, long Token, LedgerCommand Command)
 {
     public static ForwardedWrite? Parse(byte[] bytes) => Bytes.TryRead(

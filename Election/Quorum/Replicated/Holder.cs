@@ -2,10 +2,10 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.Replicated;
 
-/// <summary>Who holds the seat: the data of a term's first entry.</summary>
-/// <param name="Id">The candidate.</param>
-/// <param name="Address">Where it answers, or null.</param>
-/// <param name="Since">By its own wall clock, when it stood; for people.</param>
+/// <summary>The lease holder, stored as the data of a term's first log entry.</summary>
+/// <param name="Id">The candidate's id.</param>
+/// <param name="Address">The candidate's advertised address, or null.</param>
+/// <param name="Since">When the candidate started to campaign, by its own wall clock. For display only.</param>
 internal sealed record Holder(CandidateId Id, string? Address, DateTimeOffset Since)
 {
     public static Holder Of(Candidacy candidacy, DateTimeOffset now) => new(candidacy.Id, candidacy.Address, now);

@@ -3,25 +3,26 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.Replicated;
 
-/// <summary>How a peer answers who asks it to read or write.</summary>
+/// <summary>The outcome of a ledger read or write at one peer.</summary>
 internal enum LedgerOutcome : byte
 {
     Done,
     Stale,
 
-    /// <summary>This peer does not lead.</summary>
+    /// <summary>This peer is not the leader.</summary>
     Elsewhere,
 
-    /// <summary>Leadership ended before it was known whether the write is committed.</summary>
+    /// <summary>Leadership ended before the write was known to be committed, so it may or may not be applied.</summary>
     Unknown,
     Full,
     Refused,
 }
 
-/// <param name="Outcome">What came of it.</param>
-/// <param name="Leader">With <see cref="LedgerOutcome.Elsewhere"/>: who leads, null when not known.</param>
-/// <param name="Result">Of a read.</param>
-/// <param name="Why">With <see cref="LedgerOutcome.Refused"/>.</param>
+/// <summary>A peer's response to a ledger read or write.</summary>
+/// <param name="Outcome">The outcome of the request.</param>
+/// <param name="Leader">For <see cref="LedgerOutcome.Elsewhere"/>, the leader's id, or null if it is unknown.</param>
+/// <param name="Result">The serialized result of a read.</param>
+/// <param name="Why">For <see cref="LedgerOutcome.Refused"/>, the reason.</param>
 internal sealed record LedgerAnswer(LedgerOutcome Outcome, string? Leader, byte[]? Result, Refusal Why)
 {
     public static LedgerAnswer Done { get; } = new(LedgerOutcome.Done, null, null, Refusal.None);

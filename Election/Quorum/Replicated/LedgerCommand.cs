@@ -2,10 +2,10 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.Replicated;
 
-/// <summary>A write or an append that the leader proposes. Under which term, the log itself says.</summary>
-/// <param name="Key">Of the value, or name of the log.</param>
-/// <param name="Text">The value, or the entry.</param>
-/// <param name="Keep">How many entries of the log are kept; null for a value.</param>
+/// <summary>A write or append that the leader proposes. Its term is that of its log entry.</summary>
+/// <param name="Key">The key of the value, or the name of the ledger log.</param>
+/// <param name="Text">The value to write, or the entry to append.</param>
+/// <param name="Keep">For an append, how many entries to retain; null for a write.</param>
 internal sealed record LedgerCommand(string Key, string Text, int? Keep)
 {
     public static LedgerCommand? Parse(byte[] bytes) => Bytes.TryRead(bytes, Read);

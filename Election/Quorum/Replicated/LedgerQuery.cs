@@ -2,9 +2,9 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.Replicated;
 
-/// <summary>A read of the ledger: all values under a prefix, or a log.</summary>
-/// <param name="IsLog">Whether <paramref name="Name"/> is a log.</param>
-/// <param name="Name">Prefix or log.</param>
+/// <summary>A ledger read: all values with a key prefix, or one ledger log.</summary>
+/// <param name="IsLog">Whether <paramref name="Name"/> names a log.</param>
+/// <param name="Name">The key prefix or the log name.</param>
 internal sealed record LedgerQuery(bool IsLog, string Name)
 {
     public static LedgerQuery Read(BinaryReader reader) => new(reader.ReadBoolean(), reader.ReadString());
@@ -15,7 +15,7 @@ internal sealed record LedgerQuery(bool IsLog, string Name)
         writer.Write(Name);
     }
 
-    /// <summary>The result as it is sent.</summary>
+    /// <summary>Runs the query and returns the serialized result.</summary>
     public byte[] Of(ElectionState state) => Bytes.Write(w =>
     {
         if (IsLog)

@@ -2,19 +2,22 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.Replicated;
 
-/// <summary>What a peer knows of the ledger while it does not lead.</summary>
-/// <param name="LastTerm">Term of the last entry of its log.</param>
-/// <param name="LastIndex">Its index.</param>
-/// <param name="Eligible">Who may vote, by its log.</param>
-/// <param name="Result">The answer to the query; null where it does not know whether its last entries are committed.</param>
+/// <summary>One peer's local result for a ledger query, used for reads while there is no leader.</summary>
+/// <param name="LastTerm">The term of the peer's last log entry.</param>
+/// <param name="LastIndex">The index of the peer's last log entry.</param>
+/// <param name="Eligible">The voters according to the peer's log.</param>
+/// <param name="Result">
+/// The query result; null if the peer does not know whether its last entries are committed.
+/// </param>
 internal sealed record PeerKnowledge(long LastTerm, long LastIndex, IReadOnlyList<string> Eligible, byte[]? Result)
 {
-    /// <summary>For people, where nothing is <see cref="Certain"/>.</summary>
-    public const string Uncertain = "quorum: nobody leads, and whether the last write is stored by a majority is not known until somebody does";
+    /// <summary>The error message to use when <see cref="Certain"/> cannot determine a result.</summary>
+    public const string Uncertain = "quorum: there is no leader, and it is unknown whether the last write is committed; retry after a leader is elected";
 
     /// <summary>
-    /// Of a majority the log that goes farthest holds all that was ever committed: as with a vote. If its peer knows that all
-    /// of it is committed, that is the state; else nobody can tell before the next leader, and null is the answer.
+    /// Determines the result from the responses of a majority. As in an election, the most up-to-date log of a majority
+    /// contains every committed entry. Returns that peer's result if it knows its whole log is committed; otherwise
+    /// null, because only the next leader can decide.
     /// </summary>
     public static byte[]? Certain(IReadOnlyDictionary<string, PeerKnowledge> known)
     {

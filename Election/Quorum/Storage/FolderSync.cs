@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace AspireElection.Stores.Quorum.Storage;
 
 /// <summary>
-/// Has the names in a folder written to the disk. Without it a power cut may bring back the file that was replaced, and
-/// with it a vote that was given in another way since.
+/// Flushes directory entries to disk. Without this, a power failure could bring back a replaced file and so undo a
+/// vote.
 /// </summary>
 internal static partial class FolderSync
 {
@@ -22,7 +22,7 @@ internal static partial class FolderSync
             throw new IOException($"Cannot open the folder '{folder}': {Marshal.GetLastPInvokeErrorMessage()}.");
         try
         {
-            // On macOS, fsync leaves the data in the drive's cache. F_FULLFSYNC does not, but some file systems reject it.
+            // On macOS, fsync leaves data in the drive cache. F_FULLFSYNC does not, but some file systems reject it.
             if (OperatingSystem.IsMacOS() && Control(handle, MacFullSync) == 0)
                 return;
             if (Sync(handle) != 0)
@@ -35,8 +35,9 @@ internal static partial class FolderSync
     }
 
     /// <summary>
-    /// Makes a folder and those above it that are missing, each of which a power cut may take away with all that is in it
-    /// while its name is not on the disk. The last name is written in any case: who made it may have been killed before.
+    /// Creates a directory and its missing parents durably: a power failure can remove a directory and its contents
+    /// until its entry is flushed. The last entry is always flushed, because the process that created it may have been
+    /// killed before flushing.
     /// </summary>
     public static void Create(string folder)
     {

@@ -4,16 +4,17 @@ using System.Numerics;
 namespace AspireElection.Stores.Quorum.Storage;
 
 /// <summary>
-/// A file of checked frames that grows at its end. A frame is on the disk when <see cref="Append"/> returns; of the last
-/// one a crash may leave a part, which is cut off at the next start. Nobody was answered on the strength of it.
+/// An append-only file of checksummed frames. A frame is durable when <see cref="Append"/> returns. A crash may leave a
+/// torn last frame, which was never acknowledged and is truncated on the next start.
 /// </summary>
 /// <remarks>
-/// Frame: magic, length, checksum of the two, checksum of the content (4 bytes each, little endian), content. The header
-/// has a checksum of its own, so that a damaged length in the middle is not taken for a file that ends too early.
+/// Frame layout: magic, length, checksum of those two, checksum of the content (4 bytes each, little endian), content.
+/// The separate header checksum prevents a corrupt length in the middle of the file from being mistaken for a torn
+/// tail.
 /// </remarks>
 internal sealed class FrameFile : IDisposable
 {
-    /// <summary>The largest content; more is a damaged length.</summary>
+    /// <summary>The maximum content size of a frame. A larger length indicates corruption.</summary>
     public const int Largest = 16 * 1024 * 1024;
 
     private const int HeaderSize = 16;
@@ -25,11 +26,13 @@ internal sealed class FrameFile : IDisposable
 
     public long Length => _stream.Length;
 
-    /// <summary>Opens or creates the file and reads it whole.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="frames">What its frames hold, oldest first.</param>
-    /// <param name="cutOff">How many bytes of a frame that was not completed were cut off its end.</param>
-    /// <exception cref="InvalidDataException">Something before its end is damaged; the message says where.</exception>
+    /// <summary>Opens or creates the file and reads all frames.</summary>
+    /// <param name="path">The file path.</param>
+    /// <param name="frames">The contents of the frames, oldest first.</param>
+    /// <param name="cutOff">The number of bytes of a torn last frame that were truncated.</param>
+    /// <exception cref="InvalidDataException">
+    /// The file is corrupt before its last frame. The message gives the offset.
+    /// </exception>
     public static FrameFile Open(string path, out IReadOnlyList<byte[]> frames, out long cutOff)
     {
         var stream = SharedFile.Retry(() => new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0));
@@ -49,11 +52,12 @@ internal sealed class FrameFile : IDisposable
             if (cutOff > 0)
             {
                 if (IsFollowed(bytes.AsSpan(end + 1)))
-                    throw new InvalidDataException($"it is damaged at byte {end}, and whole records follow");
+                    throw new InvalidDataException($"it is damaged at byte {end}, and intact records follow");
                 stream.SetLength(end);
             }
 
-            // A process that was killed leaves records in the cache alone: what is read here counts as stored from now on.
+            // A killed process may have left records only in the page cache. Flush them, because from now on they are
+            // treated as durable.
             if (bytes.Length > 0)
             {
                 stream.Flush(flushToDisk: true);
@@ -71,7 +75,7 @@ internal sealed class FrameFile : IDisposable
         }
     }
 
-    /// <summary>Replaces the whole file in one step: after a crash there is the old content or the new.</summary>
+    /// <summary>Replaces the file atomically: after a crash it has either the old or the new content.</summary>
     public static void Replace(string path, IEnumerable<byte[]> frames)
     {
         var temporary = path + ".new";
@@ -86,7 +90,7 @@ internal sealed class FrameFile : IDisposable
         FolderSync.Flush(Path.GetDirectoryName(path)!);
     }
 
-    /// <summary>Adds one frame; it is on the disk when this returns.</summary>
+    /// <summary>Appends one frame and flushes it to disk.</summary>
     public void Append(ReadOnlySpan<byte> content)
     {
         _stream.Write(Frame(content));
@@ -107,7 +111,9 @@ internal sealed class FrameFile : IDisposable
         return frame;
     }
 
-    /// <summary>The content of the frame that begins here; null where no whole one does.</summary>
+    /// <summary>
+    /// Returns the content of the frame at the start of the span, or null if there is no intact frame.
+    /// </summary>
     private static byte[]? TryRead(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < HeaderSize || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic ||
@@ -124,8 +130,8 @@ internal sealed class FrameFile : IDisposable
     }
 
     /// <summary>
-    /// Whether a whole frame begins anywhere in here. After what a crash tore there is none: each frame is on the disk
-    /// before the next is begun.
+    /// Whether an intact frame starts anywhere in the span. None can follow a torn write, because each frame is flushed
+    /// before the next is written.
     /// </summary>
     private static bool IsFollowed(ReadOnlySpan<byte> bytes)
     {

@@ -4,14 +4,16 @@ using AspireElection.Stores.Quorum.Wire;
 namespace AspireElection.Stores.Quorum.Storage;
 
 /// <summary>
-/// What a peer must not forget of one election: term, vote and promise, the log, and the snapshot before it. One file; what
-/// is to be stored together is one frame, so that a crash leaves all of it or nothing.
+/// The write-ahead log of one election at one peer: hard state, log entries and the preceding snapshot, in one file.
+/// Changes that must be persisted together form one frame, so they are atomic across a crash.
 /// </summary>
 internal sealed class GroupLog : IDisposable
 {
     private const byte Format = 1;
 
-    /// <summary>Term, vote and lease changes alone make the file grow as well: it is rewritten from here on.</summary>
+    /// <summary>
+    /// The file size above which the file may be rewritten. Hard state changes grow it even without new entries.
+    /// </summary>
     private const long LongestFile = 8 * 1024 * 1024;
 
     private readonly string _path;
@@ -37,37 +39,40 @@ internal sealed class GroupLog : IDisposable
         Snapshot,
     }
 
-    /// <summary>What was found.</summary>
+    /// <summary>The state read from disk.</summary>
     public RestoredState Restored => new(_hard, _snapshot, [.. _entries]) { Forgotten = Forgotten };
 
     /// <summary>
-    /// The log was damaged once, and no leader has brought it up to date since. A file beside the log keeps that in mind
-    /// when the log itself is moved away: an empty peer that voted at once could elect a second leader.
+    /// Whether the log was found corrupt and no leader has brought this peer up to date since. A marker file next to
+    /// the log preserves this when the log is moved away, because an empty peer that voted immediately could elect a
+    /// second leader.
     /// </summary>
     public bool Forgotten { get; private set; }
 
-    /// <summary>How many bytes of an interrupted write were cut off.</summary>
+    /// <summary>The number of bytes of a torn write that were truncated when the log was opened.</summary>
     public long CutOff { get; private set; }
 
     public long LastIndex => _entries.Count > 0 ? _entries[^1].Index : _snapshot?.Index ?? 0;
 
     public long LastTerm => _entries.Count > 0 ? _entries[^1].Term : _snapshot?.Term ?? 0;
 
-    /// <summary>The entries behind an index.</summary>
+    /// <summary>Returns the entries after an index.</summary>
     public IEnumerable<LogEntry> After(long index) => _entries.Where(e => e.Index > index);
 
-    /// <summary>How many bytes the entries behind an index hold.</summary>
+    /// <summary>Returns the total data size in bytes of the entries after an index.</summary>
     public long SizeAfter(long index) => After(index).Sum(e => (long)e.Data.Length);
 
-    /// <summary>Reads the file, which comes into being with the first that is stored.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="peer">Whose it is.</param>
-    /// <param name="election">Of which election.</param>
+    /// <summary>Opens the log and reads its file, if any. The file is created by the first write.</summary>
+    /// <param name="path">The file path.</param>
+    /// <param name="peer">The id of the peer that owns the log.</param>
+    /// <param name="election">The election name.</param>
     /// <param name="afterFailure">
-    /// A write of this process failed: what is read may be in the cache alone, and would never be written again. The file
-    /// is written anew.
+    /// Whether a write by this process failed. The data read may then exist only in the page cache and never be
+    /// flushed, so the file is rewritten.
     /// </param>
-    /// <exception cref="StoreUnavailableException">It is damaged, or another peer's; the message says what to do.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The log is corrupt or belongs to another peer. The message explains how to recover.
+    /// </exception>
     public static GroupLog Open(string path, string peer, string election, bool afterFailure = false)
     {
         var log = new GroupLog(path, Bytes.Write(w =>
@@ -93,9 +98,9 @@ internal sealed class GroupLog : IDisposable
             log.Dispose();
             log.Mark();
             throw new StoreUnavailableException(
-                $"quorum: the log '{path}' cannot be used: {damaged.Message}. See that all other peers run and that one of them leads, then move this file away "
-                + "and start this node again: it gets everything from them, and does not vote before. "
-                + $"Only where no peer has a log any more, remove '{Path.GetFileName(log.MarkPath)}' beside it as well",
+                $"quorum: the log '{path}' cannot be used: {damaged.Message}. Make sure that all other peers are running and one of them is the leader, then move this file away "
+                + "and restart this node: it will recover its state from them and will not vote until it has. "
+                + $"Only if no peer has a log left, also delete the file '{Path.GetFileName(log.MarkPath)}' next to it",
                 damaged);
         }
         catch
@@ -105,7 +110,7 @@ internal sealed class GroupLog : IDisposable
         }
     }
 
-    /// <summary>Stores what the protocol asks for; it is on the disk when this returns.</summary>
+    /// <summary>Persists the changes in a <see cref="Ready"/> batch. They are durable when this returns.</summary>
     public void Store(Ready ready)
     {
         Remember(ready);
@@ -131,7 +136,9 @@ internal sealed class GroupLog : IDisposable
         }));
     }
 
-    /// <summary>A leader has; from now on this peer votes again.</summary>
+    /// <summary>
+    /// Removes the corruption marker after a leader has brought this peer up to date, so that it may vote again.
+    /// </summary>
     public void BroughtUpToDate()
     {
         SharedFile.Delete(MarkPath);
@@ -188,7 +195,7 @@ internal sealed class GroupLog : IDisposable
             w.Write((byte)Part.End);
         })));
         FolderSync.Create(Path.GetDirectoryName(_path)!);
-        // Not every system replaces a file that is open.
+        // Some operating systems cannot replace an open file.
         _file?.Dispose();
         _file = null;
         FrameFile.Replace(_path, frames);
@@ -202,13 +209,13 @@ internal sealed class GroupLog : IDisposable
         CutOff = cutOff;
         _liveBytes = _file.Length;
         if (frames.Count == 0)
-            throw new InvalidDataException("its beginning is damaged");
+            throw new InvalidDataException("its header is damaged");
         if (!frames[0].AsSpan().SequenceEqual(_header))
             throw new InvalidDataException("it belongs to another peer, another election or another version");
         foreach (var frame in frames.Skip(1))
         {
             if (Bytes.TryRead(frame, Read) is null)
-                throw new InvalidDataException("a record of it makes no sense");
+                throw new InvalidDataException("it contains an invalid record");
         }
     }
 

@@ -4,14 +4,16 @@ using System.Text;
 namespace AspireElection.Stores.Quorum.Storage;
 
 /// <summary>
-/// The folder of one peer: a folder for each election. One process at a time: a second one under the same name would
-/// give a second vote in a term.
+/// The data folder of one peer, with a subfolder per election. It is locked to one process, because a second process
+/// with the same id could vote twice in a term.
 /// </summary>
 internal sealed class PeerFolder : IDisposable
 {
     private readonly FileStream _lock;
 
-    /// <exception cref="StoreUnavailableException">Another process has it, or it cannot be written.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// Another process has locked the folder, or it is not writable.
+    /// </exception>
     public PeerFolder(string dataDirectory, string peer)
     {
         Root = Path.Combine(Path.GetFullPath(dataDirectory), NameOf(peer));
@@ -23,21 +25,21 @@ internal sealed class PeerFolder : IDisposable
         catch (IOException failure) when (IsLocked(failure))
         {
             throw new StoreUnavailableException(
-                $"quorum: another process has the folder '{Root}' of peer {peer}; " +
-                "stop it, or give this node another name or data folder",
+                $"quorum: another process has locked the folder '{Root}' of peer {peer}; " +
+                "stop it, or give this node a different id or data folder",
                 failure);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new StoreUnavailableException(
                 $"quorum: the folder '{Root}' cannot be used: {failure.Message.ReplaceLineEndings(" ")} "
-                + "Choose a data folder that this user may create and write.", failure);
+                + "Choose a data folder that this user can create and write to.", failure);
         }
     }
 
     public string Root { get; }
 
-    /// <summary>Where many systems remove everything when they start.</summary>
+    /// <summary>Whether the folder is inside the temporary directory, which many systems clear at boot.</summary>
     public bool IsTemporary => Root.StartsWith(
         Path.TrimEndingDirectorySeparator(Path.GetTempPath()) + Path.DirectorySeparatorChar,
         OperatingSystem.IsLinux() ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase);
@@ -46,13 +48,15 @@ internal sealed class PeerFolder : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    /// <summary>Windows: sharing and lock violation; elsewhere: EWOULDBLOCK of Linux and of macOS. Anything else is no lock.</summary>
+    /// <summary>
+    /// Whether the error is a lock conflict: a sharing or lock violation on Windows, or EWOULDBLOCK on Linux and macOS.
+    /// </summary>
     private static bool IsLocked(IOException failure) =>
         OperatingSystem.IsWindows() ? (failure.HResult & 0xFFFF) is 32 or 33 : failure.HResult is 11 or 35;
 
     /// <summary>
-    /// A name as a folder's: neither <c>..</c> nor a device, and different from any other name also where the file system
-    /// does not tell upper from lower case.
+    /// Converts a name to a folder name that is never <c>..</c> or a device name, and is unique even on
+    /// case-insensitive file systems.
     /// </summary>
     private static string NameOf(string name) =>
         $"q-{name}~{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))[..8]}";

@@ -3,15 +3,17 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>Who speaks to whom over a connection, and which peers it takes for the cluster.</summary>
+/// <summary>
+/// The dialer's handshake message: its id, the id it expects to reach, and the fingerprint of its peer list.
+/// </summary>
 internal sealed record Claim(string From, string To, byte[] Fingerprint, byte[] Nonce)
 {
-    /// <summary>In the place of a peer's id: somebody with the key who only asks.</summary>
+    /// <summary>The id used by a read-only client that has the cluster key but is not a peer.</summary>
     public const string Client = "?";
 
     public bool IsClient => From == Client;
 
-    /// <summary>Null for what is none.</summary>
+    /// <summary>Parses a claim. Returns null if the bytes are malformed.</summary>
     public static Claim? Parse(byte[] bytes) => Bytes.TryRead(bytes, r =>
     {
         var claim = new Claim(r.ReadString(), r.ReadString(), r.ReadBytes(SHA256.HashSizeInBytes), r.ReadBytes(Handshake.NonceSize));

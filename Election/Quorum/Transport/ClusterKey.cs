@@ -3,7 +3,7 @@ using System.Text;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>The secret of a cluster: what it signs, nobody without it could have said. It is never shown.</summary>
+/// <summary>The cluster's shared secret, used to sign and verify messages with HMAC. It is never exposed.</summary>
 internal sealed class ClusterKey(string secret)
 {
     public const int Size = HMACSHA256.HashSizeInBytes;

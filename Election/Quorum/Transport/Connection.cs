@@ -3,10 +3,15 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>One end of a connection whose other end has proved that it has the key: sends what is queued, tells what is heard.</summary>
+/// <summary>
+/// One end of an authenticated connection. It sends queued messages and passes received ones to a callback.
+/// </summary>
 internal sealed class Connection(WebSocket socket, Claim claim, bool dialled, (byte[] Forth, byte[] Back) keys, SendQueue queue, TimeProvider clock)
 {
-    /// <summary>A frozen peer takes bytes until the buffers are full; then the connection is given up.</summary>
+    /// <summary>
+    /// A frozen peer accepts bytes until the buffers fill up. The connection is closed if a send then blocks for this
+    /// long.
+    /// </summary>
     private static readonly TimeSpan SendLimit = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromMilliseconds(100);
@@ -14,12 +19,12 @@ internal sealed class Connection(WebSocket socket, Claim claim, bool dialled, (b
     private readonly FrameSeal _sending = new(dialled ? keys.Forth : keys.Back);
     private readonly FrameSeal _receiving = new(dialled ? keys.Back : keys.Forth);
 
-    /// <summary>Who is at the other end; <see cref="Claim.Client"/> for somebody who only asks.</summary>
+    /// <summary>The remote peer's id, or <see cref="Claim.Client"/> for a read-only client.</summary>
     public string Peer => dialled ? claim.To : claim.From;
 
     public void Send(byte[] content) => queue.Add(content);
 
-    /// <summary>Until one of both ends closes it, or it breaks, or something comes that is not signed as it should be.</summary>
+    /// <summary>Runs until either side closes the connection, it fails, or a frame has an invalid signature.</summary>
     public async Task RunAsync(Action<Connection, ReadOnlyMemory<byte>> heard, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -38,7 +43,10 @@ internal sealed class Connection(WebSocket socket, Claim claim, bool dialled, (b
         }
     }
 
-    /// <summary>So that the other end reads to the end what was sent: a connection that is torn down may lose its last words.</summary>
+    /// <summary>
+    /// Closes the socket gracefully, because aborting it may discard the last messages before the other side reads
+    /// them.
+    /// </summary>
     private async Task SayGoodbyeAsync()
     {
         if (socket.State is not (WebSocketState.Open or WebSocketState.CloseReceived))
@@ -70,7 +78,7 @@ internal sealed class Connection(WebSocket socket, Claim claim, bool dialled, (b
         }
         catch (Exception broken) when (broken is WebSocketException or IOException or OperationCanceledException or TimeoutException or ObjectDisposedException)
         {
-            // The connection is over, for whichever reason; who dialled it dials again.
+            // The connection has ended; the cause does not matter because the dialing side reconnects.
         }
     }
 }

@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 namespace AspireElection.Stores.Quorum.Transport;
 
 /// <summary>
-/// Signs what goes over one connection in one direction, each frame with its number: a frame that was changed, left out,
-/// repeated or brought from elsewhere does not fit.
+/// Signs and verifies the frames of one direction of a connection. The signature covers a sequence number, so a frame
+/// that is modified, dropped, replayed or taken from another connection is detected.
 /// </summary>
 internal sealed class FrameSeal(byte[] connectionKey)
 {
@@ -19,13 +19,17 @@ internal sealed class FrameSeal(byte[] connectionKey)
         return frame;
     }
 
-    /// <summary>The content; null where the signature does not fit, after which the connection is of no more use.</summary>
+    /// <summary>
+    /// Verifies a frame and returns its content. Returns null if the signature is invalid; the connection must then be
+    /// closed.
+    /// </summary>
     public ReadOnlyMemory<byte>? Open(ReadOnlyMemory<byte> frame)
     {
         if (frame.Length < ClusterKey.Size)
             return null;
         var content = frame[..^ClusterKey.Size];
-        // By an if: null in a conditional expression would be a memory of no bytes, and a forged frame an empty one.
+        // Do not use a conditional expression: it would convert null to an empty memory, so a forged frame would be
+        // accepted as an empty one.
         if (!CryptographicOperations.FixedTimeEquals(Sign(content.Span), frame.Span[^ClusterKey.Size..]))
             return null;
         return content;

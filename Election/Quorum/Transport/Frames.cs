@@ -2,10 +2,10 @@ using System.Net.WebSockets;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>Whole messages over a WebSocket, none above a size.</summary>
+/// <summary>Sends and receives complete, size-limited WebSocket messages.</summary>
 internal static class Frames
 {
-    /// <summary>The largest message of a connection: a snapshot of the whole state of an election fits.</summary>
+    /// <summary>The maximum message size, which is large enough for a snapshot of an election's entire state.</summary>
     public const int Largest = 8 * 1024 * 1024;
 
     private const int First = 4096;
@@ -13,7 +13,9 @@ internal static class Frames
     public static ValueTask SendAsync(this WebSocket socket, ReadOnlyMemory<byte> message, CancellationToken cancellationToken) =>
         socket.SendAsync(message, WebSocketMessageType.Binary, endOfMessage: true, cancellationToken);
 
-    /// <summary>The next message; null when the other side closed the connection or sent what is too large.</summary>
+    /// <summary>
+    /// Receives the next message. Returns null if the other side closed the connection or the message is too large.
+    /// </summary>
     public static async ValueTask<byte[]?> ReceiveAsync(this WebSocket socket, int largest, CancellationToken cancellationToken)
     {
         var buffer = new byte[Math.Min(First, largest)];

@@ -8,37 +8,38 @@ internal enum ConnectionRefusal : byte
 {
     None,
 
-    /// <summary>Another key, or none: a stranger.</summary>
+    /// <summary>The cluster key is wrong or missing.</summary>
     Key,
 
-    /// <summary>The right key, and another list of peers or initial leaders.</summary>
+    /// <summary>The key is correct, but the list of peers or initial leaders differs.</summary>
     List,
 
-    /// <summary>Somebody else was meant: an address leads to the wrong peer.</summary>
+    /// <summary>The connection was intended for a different peer, so an address is misconfigured.</summary>
     Receiver,
 }
 
 /// <summary>
-/// How two peers prove to each other that both have the cluster's key: each signs the other's nonce together with who
-/// speaks to whom and which peers there are. What is said then is signed with a key of this connection alone, so that nothing
-/// of another connection, another direction or another time can be played back.
+/// Mutual authentication with the cluster key. Each side signs the other's nonce together with both ids and the peer
+/// list's fingerprint. Later frames are signed with per-connection keys, so they cannot be replayed on another
+/// connection, in the other direction, or at a later time.
 /// </summary>
 /// <remarks>
-/// Accepting side: version, nonce. Dialling side: its claim and signature. Accepting side: verdict and signature.
+/// The acceptor sends its version and nonce, the dialer sends its signed claim, and the acceptor sends its signed
+/// verdict.
 /// </remarks>
 internal static class Handshake
 {
     public const byte Version = 1;
     public const int NonceSize = 32;
 
-    /// <summary>The largest message of a handshake.</summary>
+    /// <summary>The maximum size of a handshake message.</summary>
     public const int Largest = 1024;
 
     public static byte[] NewNonce() => RandomNumberGenerator.GetBytes(NonceSize);
 
     public static byte[] Greeting(byte[] nonce) => [Version, .. nonce];
 
-    /// <summary>The nonce of a greeting; null for what is none.</summary>
+    /// <summary>Returns the nonce of a greeting, or null if the greeting is malformed or has another version.</summary>
     public static byte[]? ReadGreeting(byte[] greeting) =>
         greeting.Length == NonceSize + 1 && greeting[0] == Version ? greeting[1..] : null;
 
@@ -48,7 +49,7 @@ internal static class Handshake
         return [.. text, .. key.Sign(Bound("claim", text, greeted))];
     }
 
-    /// <summary>The claim and whether it is true.</summary>
+    /// <summary>Verifies the dialer's message and returns its claim and the reason to refuse it, if any.</summary>
     public static (Claim? Claim, ConnectionRefusal Refusal) Judge(byte[] message, byte[] greeted, ClusterKey key, PeerList peers)
     {
         if (message.Length <= ClusterKey.Size)
@@ -61,12 +62,16 @@ internal static class Handshake
             : ConnectionRefusal.None);
     }
 
-    /// <summary>A refused stranger is told nothing that the cluster's key would sign.</summary>
+    /// <summary>
+    /// Creates the acceptor's verdict. An unauthenticated dialer receives nothing signed with the cluster key.
+    /// </summary>
     public static byte[] Verdict(ConnectionRefusal refusal, Claim? claim, byte[] greeted, ClusterKey key) => claim is null
         ? [(byte)ConnectionRefusal.Key]
         : [(byte)refusal, .. key.Sign(Bound($"verdict {(int)refusal}", claim.ToBytes(), greeted))];
 
-    /// <summary>What the accepting side said; <see cref="ConnectionRefusal.Key"/> where it could not sign it.</summary>
+    /// <summary>
+    /// Reads the acceptor's verdict. Returns <see cref="ConnectionRefusal.Key"/> if it is not correctly signed.
+    /// </summary>
     public static ConnectionRefusal ReadVerdict(byte[] verdict, Claim claim, byte[] greeted, ClusterKey key)
     {
         if (verdict.Length != 1 + ClusterKey.Size || verdict[0] > (byte)ConnectionRefusal.Receiver)
@@ -75,7 +80,7 @@ internal static class Handshake
         return key.IsSigned(Bound($"verdict {(int)refusal}", claim.ToBytes(), greeted), verdict.AsSpan(1)) ? refusal : ConnectionRefusal.Key;
     }
 
-    /// <summary>The keys of this connection: of what the dialling side says, and of what it is answered.</summary>
+    /// <summary>Derives the connection's signing keys, one for each direction.</summary>
     public static (byte[] Forth, byte[] Back) ConnectionKeys(Claim claim, byte[] greeted, ClusterKey key) =>
         (key.Sign(Bound("forth", claim.ToBytes(), greeted)), key.Sign(Bound("back", claim.ToBytes(), greeted)));
 

@@ -3,13 +3,13 @@ using System.Net.WebSockets;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>The connections of one peer with all others: those that it dialled, and those that others dialled to it.</summary>
+/// <summary>Manages one peer's outbound and inbound connections to all other peers.</summary>
 internal sealed class PeerConnections : IAsyncDisposable
 {
-    /// <summary>Where a peer answers others, on the address that is in the list.</summary>
+    /// <summary>The path at which a peer accepts connections, relative to its address in the peer list.</summary>
     public const string Path = "/quorum";
 
-    /// <summary>How many may be about to prove who they are; more are turned away.</summary>
+    /// <summary>The maximum number of concurrent handshakes. Further connections are rejected.</summary>
     private const int MostStrangers = 64;
 
     private static readonly TimeSpan ProofLimit = TimeSpan.FromSeconds(2);
@@ -30,18 +30,18 @@ internal sealed class PeerConnections : IAsyncDisposable
         UseCookies = false,
         AllowAutoRedirect = false,
         ConnectTimeout = ProofLimit,
-        // A peer that is down is dialled again and again: none of that is worth a trace.
+        // A peer that is down is redialed continuously, which is not worth tracing.
         ActivityHeadersPropagator = null,
     });
 
     private int _strangers;
 
-    /// <param name="peers">Who there is.</param>
-    /// <param name="key">What they have in common.</param>
-    /// <param name="clock">Bounds every wait.</param>
-    /// <param name="reporter">Told of refusals, and of a connection that ended as none should.</param>
-    /// <param name="isCut">Whether nothing may come or go now.</param>
-    /// <param name="heard">Told what a peer said, and over which connection it can be answered; must not block.</param>
+    /// <param name="peers">The peer list.</param>
+    /// <param name="key">The shared cluster key.</param>
+    /// <param name="clock">The clock used for timeouts.</param>
+    /// <param name="reporter">Logs refused connections and unexpected connection failures.</param>
+    /// <param name="isCut">Returns whether all traffic is currently dropped.</param>
+    /// <param name="heard">Receives each message and the connection on which to respond. Must not block.</param>
     public PeerConnections(
         PeerList peers,
         ClusterKey key,
@@ -59,7 +59,7 @@ internal sealed class PeerConnections : IAsyncDisposable
         _dials = peers.Others.Keys.ToDictionary(peer => peer, peer => new PeerDial(peer, peers, key, _http, clock, reporter, Hear), StringComparer.Ordinal);
     }
 
-    /// <summary>Sends to a peer, as far as there is a connection or will be within a second.</summary>
+    /// <summary>Sends a message to a peer. It is dropped if no connection is available within one second.</summary>
     public void Send(string peer, byte[] content)
     {
         if (!_isCut() && _dials.TryGetValue(peer, out var dial))
@@ -70,7 +70,7 @@ internal sealed class PeerConnections : IAsyncDisposable
     public string DescribeFailures(IEnumerable<string> peers) => string.Concat(
         peers.Select(peer => _dials.GetValueOrDefault(peer)?.LastFailure is { } cause ? $". {peer}: {cause}" : ""));
 
-    /// <summary>Serves a connection that somebody dialled, until it ends.</summary>
+    /// <summary>Serves an inbound connection until it closes.</summary>
     public async Task ServeAsync(WebSocket socket, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closing.Token);
@@ -85,7 +85,7 @@ internal sealed class PeerConnections : IAsyncDisposable
         }
         catch (Exception broken) when (broken is WebSocketException or IOException or OperationCanceledException or TimeoutException)
         {
-            // It broke before it was proved whose it is.
+            // The connection failed during the handshake.
         }
         finally
         {
@@ -93,7 +93,7 @@ internal sealed class PeerConnections : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends what still waits, tells the others that this is the end, and ends; within half a second.</summary>
+    /// <summary>Flushes pending messages and closes all connections gracefully, within half a second.</summary>
     public async Task CloseAsync()
     {
         await Task.WhenAll(_dials.Values.Select(d => d.FlushAsync(FlushLimit)));
@@ -112,7 +112,7 @@ internal sealed class PeerConnections : IAsyncDisposable
 
     private async Task ServePeerAsync(Connection connection, CancellationTokenSource ending)
     {
-        // The newest counts: a peer that was restarted leaves a connection behind that nobody has closed yet.
+        // The newest connection wins, because a restarted peer leaves a stale one open.
         CancellationTokenSource? older = null;
         _accepted.AddOrUpdate(connection.Peer, ending, (_, before) =>
         {
@@ -174,7 +174,7 @@ internal sealed class PeerConnections : IAsyncDisposable
         }
         catch (ObjectDisposedException)
         {
-            // That connection has just ended by itself.
+            // The older connection has just closed on its own.
         }
     }
 }

@@ -3,7 +3,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum.Transport;
 
-/// <summary>Keeps a connection to one peer: dials, proves, sends, and dials again for as long as it is not disposed.</summary>
+/// <summary>
+/// Maintains the outbound connection to one peer: connects, authenticates, sends, and reconnects until disposed.
+/// </summary>
 internal sealed class PeerDial : IAsyncDisposable
 {
     private static readonly TimeSpan DialLimit = TimeSpan.FromSeconds(2);
@@ -12,7 +14,9 @@ internal sealed class PeerDial : IAsyncDisposable
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FlushPause = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>A way on which packets are lost without a word is given up after two of them.</summary>
+    /// <summary>
+    /// The keep-alive interval and timeout. A connection that silently drops packets is closed after twice this time.
+    /// </summary>
     private static readonly TimeSpan Probe = TimeSpan.FromSeconds(2);
 
     private readonly string _peer;
@@ -57,17 +61,19 @@ internal sealed class PeerDial : IAsyncDisposable
     /// <summary>Why the latest attempt to connect failed, or null if it succeeded.</summary>
     public string? LastFailure => _lastFailure;
 
-    /// <summary>Sends as soon as there is a connection; what waits for longer than a second is dropped.</summary>
+    /// <summary>
+    /// Queues a message until there is a connection. A message that waits longer than one second is dropped.
+    /// </summary>
     public void Send(byte[] content) => _queue.Add(content);
 
-    /// <summary>The peer was heard: no reason to wait with the next attempt.</summary>
+    /// <summary>Skips the reconnect backoff, because the peer has just connected to this one.</summary>
     public void DialNow()
     {
         _backoff.Reset();
         _wake.Set();
     }
 
-    /// <summary>Waits until all is sent that was to be sent, as far as there is a connection.</summary>
+    /// <summary>Waits until the queued messages are sent, the connection is down, or the timeout elapses.</summary>
     public async Task FlushAsync(TimeSpan limit)
     {
         for (var end = _clock.After(limit); _isUp && !_queue.IsIdle && _clock.GetTimestamp() < end;)
@@ -84,7 +90,7 @@ internal sealed class PeerDial : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        // Not on the thread of whoever made it: the first attempt may take its time.
+        // Leave the caller's thread, because the first attempt may be slow.
         await Task.Yield();
         while (!_closing.IsCancellationRequested)
         {
@@ -108,7 +114,7 @@ internal sealed class PeerDial : IAsyncDisposable
             }
             catch (Exception unexpected)
             {
-                // Whatever it was: a peer that is never dialled again is one vote less for good.
+                // Catch every exception: if this loop exited, the peer's vote would be lost permanently.
                 _lastFailure = ForeignText.Line(unexpected.Message.TrimEnd('.'), 200);
                 _reporter.ConnectionFailed(_peer, unexpected);
             }
@@ -122,7 +128,7 @@ internal sealed class PeerDial : IAsyncDisposable
         }
     }
 
-    /// <summary>Null when the peer refused it.</summary>
+    /// <summary>Connects and authenticates. Returns null if the peer refused the connection.</summary>
     private async Task<Connection?> DialAsync(ClientWebSocket socket)
     {
         using var limit = new CancellationTokenSource(DialLimit, _clock);
@@ -138,7 +144,7 @@ internal sealed class PeerDial : IAsyncDisposable
             : throw new IOException("The peer closed the connection.");
         if (refusal != ConnectionRefusal.None)
         {
-            // A wrong setting does not mend itself within a second: the pauses go on growing.
+            // A misconfiguration will not be fixed within a second, so the backoff is not reset.
             _lastFailure = QuorumReporter.Text(refusal);
             _reporter.RefusedBy(_peer, refusal);
             return null;

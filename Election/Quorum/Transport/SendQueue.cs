@@ -3,8 +3,8 @@ using System.Threading.Channels;
 namespace AspireElection.Stores.Quorum.Transport;
 
 /// <summary>
-/// What waits to be sent to one peer, bounded: the oldest is dropped, and what is old when its turn comes is not sent.
-/// Everything that is sent is asked or said again by its sender where it matters.
+/// A bounded queue of messages for one peer. The oldest message is dropped when it is full, and expired messages are
+/// skipped. Senders retry any message that matters.
 /// </summary>
 internal sealed class SendQueue(TimeProvider clock)
 {
@@ -17,12 +17,12 @@ internal sealed class SendQueue(TimeProvider clock)
 
     private int _taken;
 
-    /// <summary>Nothing waits, and what was taken last is sent.</summary>
+    /// <summary>Whether the queue is empty and the last dequeued message has been sent.</summary>
     public bool IsIdle => _queue.Reader.Count == 0 && Volatile.Read(ref _taken) == 0;
 
     public void Add(byte[] content) => _queue.Writer.TryWrite((content, clock.GetTimestamp()));
 
-    /// <summary>The next; what was taken before is sent by now.</summary>
+    /// <summary>Dequeues the next message. Calling this signals that the previous one has been sent.</summary>
     public async ValueTask<byte[]> NextAsync(CancellationToken cancellationToken)
     {
         Volatile.Write(ref _taken, 0);

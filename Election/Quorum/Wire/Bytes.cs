@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Quorum.Wire;
 
-/// <summary>Values as bytes, for the disk and for other peers.</summary>
+/// <summary>Binary serialization helpers for the disk and wire formats.</summary>
 internal static class Bytes
 {
     public static byte[] Write(Action<BinaryWriter> write)
@@ -11,7 +11,7 @@ internal static class Bytes
         return buffer.ToArray();
     }
 
-    /// <summary>Reads a value that fills the bytes; default where they are something else.</summary>
+    /// <summary>Reads a value that must consume all bytes. Returns null if they are malformed.</summary>
     public static T? TryRead<T>(ReadOnlyMemory<byte> bytes, Func<BinaryReader, T?> read)
         where T : class
     {
@@ -22,7 +22,7 @@ internal static class Bytes
         }
         catch (Exception damaged) when (damaged is EndOfStreamException or FormatException or ArgumentException or OverflowException or IOException)
         {
-            // Of another version perhaps; what cannot be read was not said.
+            // The data may come from another version. Unreadable data is treated as not received.
             return null;
         }
     }
@@ -69,7 +69,7 @@ internal static class Bytes
     public static List<T> ReadList<T>(this BinaryReader reader, Func<T> read)
     {
         var count = reader.ReadInt32();
-        // Each item takes a byte at least: a wrong number must not take the memory.
+        // Each item takes at least one byte. This check keeps a corrupt count from exhausting memory.
         if (count < 0 || count > reader.BaseStream.Length - reader.BaseStream.Position)
             throw new EndOfStreamException();
         var items = new List<T>(count);

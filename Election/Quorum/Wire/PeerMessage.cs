@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Stores.Quorum.Wire;
 
-/// <summary>What goes over a connection. Its first byte says what it is.</summary>
+/// <summary>A message on a peer connection. Its first byte identifies the type.</summary>
 internal abstract record PeerMessage
 {
     private enum Kind : byte
@@ -12,7 +12,7 @@ internal abstract record PeerMessage
         Answered,
     }
 
-    /// <summary>Null for what is none.</summary>
+    /// <summary>Parses a message. Returns null if it is malformed or of an unknown type.</summary>
     public static PeerMessage? Parse(ReadOnlyMemory<byte> bytes, string from, string to) => Bytes.TryRead<PeerMessage>(bytes, r => (Kind)r.ReadByte() switch
     {
         Kind.Said when (r.ReadString(), r.ReadMessage(from, to)) is (var election, { } message) => new Said(election, message),
@@ -25,7 +25,7 @@ internal abstract record PeerMessage
 
     protected abstract void Write(BinaryWriter writer);
 
-    /// <summary>A message of the protocol.</summary>
+    /// <summary>A Raft protocol message.</summary>
     public sealed record Said(string Election, RaftMessage Message) : PeerMessage
     {
         protected override void Write(BinaryWriter writer)
@@ -36,7 +36,7 @@ internal abstract record PeerMessage
         }
     }
 
-    /// <summary>A question beside the protocol.</summary>
+    /// <summary>A request outside the Raft protocol.</summary>
     public sealed record Asked(string Election, long Number, Question Question, byte[] Body) : PeerMessage
     {
         protected override void Write(BinaryWriter writer)
@@ -49,7 +49,9 @@ internal abstract record PeerMessage
         }
     }
 
-    /// <summary>The answer to the question of that number; without a body where the peer could not give one.</summary>
+    /// <summary>
+    /// The response to the request with the same number. The body is null if the peer could not serve it.
+    /// </summary>
     public sealed record Answered(long Number, byte[]? Body) : PeerMessage
     {
         protected override void Write(BinaryWriter writer)

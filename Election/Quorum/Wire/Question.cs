@@ -1,9 +1,11 @@
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What one peer can ask another beside the protocol. The numbers go over connections.</summary>
+/// <summary>
+/// The type of a request between peers outside the Raft protocol. The numeric values are part of the wire format.
+/// </summary>
 internal enum Question : byte
 {
-    /// <summary>Members: each tells the other all that it knows.</summary>
+    /// <summary>Exchanges the member tables of both peers.</summary>
     Members = 1,
     Seat,
     Knowledge,

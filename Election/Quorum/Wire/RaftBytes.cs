@@ -2,7 +2,9 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Stores.Quorum.Wire;
 
-/// <summary>The parts of the protocol as bytes. The numbers are on disks and connections: they stay.</summary>
+/// <summary>
+/// Serializes Raft data structures. The layout is part of the disk and wire formats and must not change.
+/// </summary>
 internal static class RaftBytes
 {
     public static void Write(this BinaryWriter writer, LogEntry entry)

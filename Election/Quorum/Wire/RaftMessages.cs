@@ -2,9 +2,11 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Stores.Quorum.Wire;
 
-/// <summary>Messages of the protocol as bytes. Sender and receiver are those of the connection, which has proved them.</summary>
+/// <summary>
+/// Serializes Raft messages. Sender and receiver are not serialized; they come from the authenticated connection.
+/// </summary>
 /// <remarks>
-/// Peers of other releases read them as well: one with a field more or less is no message to them, and no log says so.
+/// Do not add or remove fields: peers running other releases would drop the message without logging anything.
 /// </remarks>
 internal static class RaftMessages
 {

@@ -4,7 +4,9 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Quorum;
 
-/// <summary>Workers as processes, with a connection of its own from each to each, so that they can be parted into groups.</summary>
+/// <summary>
+/// Worker processes with a separate TCP proxy for each ordered pair, so that the network can be partitioned.
+/// </summary>
 internal sealed class PartedPeers : IAsyncDisposable
 {
     public const string Key = "the key of parted peers";
@@ -42,7 +44,7 @@ internal sealed class PartedPeers : IAsyncDisposable
         }
         catch
         {
-            // Nobody else would end the processes.
+            // The caller never receives the instance, so the processes must be stopped here.
             await peers.DisposeAsync();
             throw;
         }
@@ -59,7 +61,7 @@ internal sealed class PartedPeers : IAsyncDisposable
 
     public WorkerProcess Process(string id) => _processes[id];
 
-    /// <summary>Nothing passes between the group and the others.</summary>
+    /// <summary>Drops all traffic between the group and the other peers.</summary>
     public void Part(IReadOnlyCollection<string> group)
     {
         foreach (var ((from, to), connection) in _connections)
@@ -75,7 +77,7 @@ internal sealed class PartedPeers : IAsyncDisposable
             connection.Heal();
     }
 
-    /// <summary>Who leads, where all of these say the same.</summary>
+    /// <summary>Returns the leader if all the given peers agree on it; otherwise null.</summary>
     public async Task<(string Node, long Term)?> LeaderOfAllAsync(IEnumerable<string> ids)
     {
         var answers = new List<(string Id, ElectionAnswer Answer)>();
@@ -100,7 +102,7 @@ internal sealed class PartedPeers : IAsyncDisposable
         }
         catch (Exception silent) when (silent is HttpRequestException or TaskCanceledException)
         {
-            // It is away, or still starting on a busy machine.
+            // The worker is down, or still starting on a busy machine.
             return null;
         }
     }
@@ -119,7 +121,9 @@ internal sealed class PartedPeers : IAsyncDisposable
         return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
     }
 
-    /// <summary>How often a job has run in the whole cluster, as a node tells it.</summary>
+    /// <summary>
+    /// Returns the cluster-wide run count of a job as reported by one node, or -1 if the node returns an error.
+    /// </summary>
     public async Task<long> RunsAsync(string id, string job)
     {
         var (status, text) = await GetAsync(id, "/jobs");

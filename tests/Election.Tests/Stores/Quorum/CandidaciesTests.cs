@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Who of those that wait at one peer stands for it.</summary>
+/// <summary>Tests which of the candidacies waiting at one peer campaigns.</summary>
 public sealed class CandidaciesTests
 {
     [Fact]
-    public void Of_equals_the_earlier_stands_unless_it_knows_a_term_that_the_peer_has_lost()
+    public void Earlier_candidacy_wins_a_tie_unless_it_has_seen_a_later_term_than_the_peer()
     {
         var clock = new SimulatedClock();
         var lease = TimeSpan.FromSeconds(1);

@@ -10,7 +10,7 @@ public sealed class ConnectionErrorTests
     {
         await using var peers = await PeersInProcess.StartAsync(2);
         await using var stranger = peers.Strange("another key for tests alone");
-        await UntilReportedAsync(() => stranger.ListAsync("jobs", default).AsTask(), "p2: it has another cluster key");
+        await UntilReportedAsync(() => stranger.ListAsync("jobs", default).AsTask(), "p2: the cluster keys differ");
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Transport;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Only who has the cluster's key, the same list and the right address speaks with a peer.</summary>
+/// <summary>A peer accepts a connection only with the correct cluster key, peer list and receiver id.</summary>
 public sealed class ConnectionTests
 {
     private static readonly ClusterKey Key = new("the key of one cluster");
@@ -10,17 +10,17 @@ public sealed class ConnectionTests
     private static readonly PeerList B = List("b");
 
     [Fact]
-    public void Another_key_is_refused_by_both_sides()
+    public void A_different_cluster_key_is_refused_by_both_sides()
     {
         var (claim, message, nonce) = Dial(A, "b", new ClusterKey("the key of another one"));
         var (judged, refusal) = Handshake.Judge(message, nonce, Key, B);
         Assert.Equal((null, ConnectionRefusal.Key), (judged, refusal));
-        // Who has another key cannot say that it accepts, either.
+        // An acceptor with a different key cannot produce a valid acceptance either.
         Assert.Equal(ConnectionRefusal.Key, Handshake.ReadVerdict(Handshake.Verdict(ConnectionRefusal.None, claim, nonce, Key), claim, nonce, new ClusterKey("the key of another one")));
     }
 
     [Fact]
-    public void Another_list_of_peers_or_of_initial_leaders_is_refused()
+    public void A_different_list_of_peers_or_initial_leaders_is_refused()
     {
         foreach (var other in (PeerList[])[List("a", "a,b"), List("a", "a,b,c,d"), List("a", "a,b,c", "a")])
         {
@@ -33,28 +33,28 @@ public sealed class ConnectionTests
     [InlineData("c")]
     [InlineData("B")]
     [InlineData("")]
-    public void What_was_meant_for_another_peer_is_refused(string receiver)
+    public void A_connection_intended_for_another_peer_is_refused(string receiver)
     {
         var (_, message, nonce) = Dial(A, receiver, Key);
         Assert.Equal(ConnectionRefusal.Receiver, Handshake.Judge(message, nonce, Key, B).Refusal);
     }
 
     [Fact]
-    public void A_peer_does_not_speak_with_itself_or_with_somebody_who_is_no_peer()
+    public void A_connection_from_the_peer_itself_or_from_an_unlisted_peer_is_refused()
     {
         Assert.Equal(ConnectionRefusal.Receiver, Judge(B, "b", B));
         Assert.Equal(ConnectionRefusal.List, Judge(List("x", "x,a,b,c"), "b", B));
     }
 
     [Fact]
-    public void A_claim_that_is_played_back_to_another_nonce_is_refused()
+    public void A_claim_replayed_against_another_nonce_is_refused()
     {
         var (_, message, _) = Dial(A, "b", Key);
         Assert.Equal(ConnectionRefusal.Key, Handshake.Judge(message, Handshake.NewNonce(), Key, B).Refusal);
     }
 
     [Fact]
-    public void Each_changed_byte_of_a_claim_is_noticed()
+    public void A_claim_with_any_modified_byte_is_refused()
     {
         var (_, message, nonce) = Dial(A, "b", Key);
         for (var i = 0; i < message.Length; i++)
@@ -66,7 +66,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public void A_frame_that_is_changed_repeated_left_out_or_of_the_other_direction_does_not_fit()
+    public void A_modified_replayed_skipped_or_reflected_frame_fails_verification()
     {
         var (claim, _, nonce) = Dial(A, "b", Key);
         var (forth, back) = Handshake.ConnectionKeys(claim, nonce, Key);
@@ -83,7 +83,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task A_peer_of_another_key_or_list_is_refused_and_counted_and_the_others_elect_without_it()
+    public async Task A_peer_with_a_different_key_or_list_is_refused_and_the_others_still_elect_a_leader()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         await using var stranger = peers.Strange(key: "not the key of this cluster");

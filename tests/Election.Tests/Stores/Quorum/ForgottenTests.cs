@@ -2,7 +2,9 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>A peer whose log was damaged neither votes nor stands until a leader has brought it up to date.</summary>
+/// <summary>
+/// A peer whose log was corrupt neither votes nor campaigns until a leader has brought it up to date.
+/// </summary>
 public sealed class ForgottenTests
 {
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(100);
@@ -12,7 +14,7 @@ public sealed class ForgottenTests
         new RaftSettings { Self = "b", Peers = ["a", "b", "c"] }, RestoredState.Empty with { Forgotten = true }, new Random(1), Start);
 
     [Fact]
-    public void It_gives_no_vote_and_does_not_stand()
+    public void A_peer_that_lost_its_state_neither_votes_nor_campaigns()
     {
         Assert.False(Answer<PreVoteAnswer>(Start, new PreVoteRequest("c", "b", 7, 1, 0, 0)).Granted);
         Assert.False(Answer<VoteAnswer>(Start, new VoteRequest("c", "b", 7, 0, 0, -1)).Granted);
@@ -23,12 +25,12 @@ public sealed class ForgottenTests
     }
 
     [Fact]
-    public void What_a_leader_says_before_it_has_committed_anything_of_its_own_term_is_not_enough()
+    public void The_peer_does_not_recover_until_it_has_a_lease_and_a_commit_from_the_current_term()
     {
-        // A leader that was just elected knows of no commit yet, although its log holds what was committed before.
+        // A newly elected leader does not know the commit index yet, although its log contains all committed entries.
         Hear(new Append("a", "b", 7, 0, 0, [], 0, 1, Lease, []));
         Hear(new Append("a", "b", 7, 0, 0, [Entry(1, 6), Entry(2, 7)], 1, 2, Lease, []));
-        // Nor is one that promises no lease, or that knows of more than it sent.
+        // A message without a lease, or with a commit index beyond the entries sent, is not sufficient either.
         Hear(new Append("a", "b", 7, 2, 7, [], 2, 0, TimeSpan.Zero, []));
         Hear(new Append("a", "b", 7, 2, 7, [], 3, 3, Lease, []));
         Assert.True(_peer.HasForgotten);
@@ -36,7 +38,7 @@ public sealed class ForgottenTests
     }
 
     [Fact]
-    public void Brought_up_to_date_it_votes_after_the_lease_that_it_promised()
+    public void A_recovered_peer_votes_after_the_promised_lease_expires()
     {
         Hear(new Append("a", "b", 7, 0, 0, [Entry(1, 6), Entry(2, 7)], 2, 1, Lease, []));
         Assert.False(_peer.HasForgotten);

@@ -3,7 +3,7 @@ using AspireElection.Stores.Quorum.Storage;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What a peer stored is there after a crash, and what is damaged is not taken for it.</summary>
+/// <summary>Persisted state survives a crash, and corruption is detected.</summary>
 public sealed class FrameFileTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("quorum-log-").FullName;
@@ -13,7 +13,7 @@ public sealed class FrameFileTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void What_was_appended_is_read_again()
+    public void Appended_frames_are_read_back()
     {
         Write(3);
         Assert.Equal([0, 1, 2], Read(out var cutOff));
@@ -21,7 +21,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void Of_a_write_that_was_interrupted_anywhere_nothing_is_left_and_the_rest_is()
+    public void A_write_torn_at_any_byte_is_truncated_and_earlier_frames_are_kept()
     {
         Write(2);
         var whole = File.ReadAllBytes(FilePath);
@@ -37,7 +37,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void A_last_record_whose_pages_came_in_another_order_is_cut_off()
+    public void A_last_record_with_a_bad_checksum_is_truncated()
     {
         Write(3);
         var bytes = File.ReadAllBytes(FilePath);
@@ -52,7 +52,7 @@ public sealed class FrameFileTests : IDisposable
     [InlineData(9)]
     [InlineData(13)]
     [InlineData(20)]
-    public void A_damage_before_the_last_record_is_refused_wherever_it_is(int offset)
+    public void Corruption_anywhere_before_the_last_record_is_rejected(int offset)
     {
         Write(3);
         var bytes = File.ReadAllBytes(FilePath);
@@ -87,7 +87,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void After_a_write_that_failed_the_file_is_written_anew_and_says_the_same()
+    public void After_a_failed_write_the_file_is_rewritten_with_the_same_state()
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
@@ -107,7 +107,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void The_log_of_another_peer_or_election_is_refused_in_a_line_that_says_what_to_do()
+    public void The_log_of_another_peer_or_election_is_rejected_with_recovery_instructions()
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
             log.Store(new Ready { HardState = new HardState(1, "a", TimeSpan.Zero) });
@@ -120,7 +120,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void That_a_log_was_damaged_is_remembered_when_it_is_moved_away_and_until_a_leader_brought_it_up_to_date()
+    public void The_corruption_marker_outlives_the_log_until_a_leader_brings_the_peer_up_to_date()
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
@@ -146,7 +146,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_has_one_process_at_a_time()
+    public void A_peer_folder_can_be_opened_by_only_one_process_at_a_time()
     {
         using var first = new PeerFolder(_folder, "a");
         var refused = Assert.Throws<StoreUnavailableException>(() => new PeerFolder(_folder, "a"));

@@ -2,13 +2,13 @@ using AspireElection.Conformance;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>What a ledger answers when connections are slow or silent, or more is written than there is room for.</summary>
+/// <summary>Tests the ledger when peers are slow or unresponsive, or when writes exceed its capacity.</summary>
 public sealed class LedgerTests : StoreFacts
 {
     private PeersInProcess _peers = null!;
     private Term _term = null!;
 
-    /// <summary>The first of three leads.</summary>
+    /// <summary>Starts three peers and makes the first one the leader.</summary>
     public override async ValueTask InitializeAsync()
     {
         _peers = Keep(await PeersInProcess.StartAsync(3));
@@ -16,22 +16,22 @@ public sealed class LedgerTests : StoreFacts
     }
 
     [Fact]
-    public async Task A_forwarded_write_without_an_answer_is_said_to_be_unknown_and_never_sent_again()
+    public async Task A_forwarded_write_without_a_response_reports_an_unknown_outcome_and_is_not_retried()
     {
         await _peers.Stores[1].AppendAsync(_term, "log", "known", 10, default).AsTask().WaitAsync(Bound);
         _peers.Stores[0].IsCut = static () => true;
         var unknown = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => _peers.Stores[1].AppendAsync(_term, "log", "unknown", 10, default).AsTask().WaitAsync(Bound));
-        Assert.Contains("may have been applied or not", unknown.Message, StringComparison.Ordinal);
+        Assert.Contains("may or may not have been applied", unknown.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Writes_that_wait_for_a_majority_count_for_the_room_that_is_left()
+    public async Task Uncommitted_writes_count_toward_the_ledger_capacity()
     {
         _peers.Stores[1].IsCut = _peers.Stores[2].IsCut = static () => true;
         var text = new string('x', 200_000);
         var writes = Enumerable.Range(0, 9).Select(n => WriteAsync(n)).ToList();
-        // Behind them all in the same queue.
+        // This call is queued after the writes, so they have all been processed when it returns.
         await _peers.Stores[0].WaitingAsync(Election);
         _peers.Stores[1].IsCut = _peers.Stores[2].IsCut = static () => false;
         var taken = (await Task.WhenAll(writes)).Count(t => t);
@@ -47,20 +47,20 @@ public sealed class LedgerTests : StoreFacts
             }
             catch (StoreUnavailableException)
             {
-                // There was no room.
+                // The ledger had no room for this write.
                 return false;
             }
         }
     }
 
     [Fact]
-    public async Task A_write_that_the_end_of_the_term_overtook_is_unknown_not_stale()
+    public async Task A_write_pending_when_the_term_ends_reports_an_unknown_outcome_rather_than_a_stale_term()
     {
         _peers.Stores[1].IsCut = _peers.Stores[2].IsCut = static () => true;
         var write = _peers.Stores[0].WriteAsync(_term, "key", "value", default).AsTask();
         await _peers.Stores[0].WaitingAsync(Election);
         await _peers.Stores[0].ReleaseAsync(_term, default).AsTask().WaitAsync(Bound);
         var unknown = await Assert.ThrowsAsync<StoreUnavailableException>(() => write.WaitAsync(Bound));
-        Assert.Contains("may have been applied or not", unknown.Message, StringComparison.Ordinal);
+        Assert.Contains("may or may not have been applied", unknown.Message, StringComparison.Ordinal);
     }
 }

@@ -2,11 +2,11 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Members that are gone are forgotten in the end, however often peers tell each other of them.</summary>
+/// <summary>Tombstones eventually expire, however often peers exchange them.</summary>
 public sealed class MemberTableTests
 {
     [Fact]
-    public void Peers_that_forget_one_after_the_other_do_not_remind_each_other_for_ever()
+    public void A_tombstone_expires_even_if_peers_restart_in_turn_and_exchange_it()
     {
         var clock = new SimulatedClock();
         MemberTable[] tables = [new("e", clock), new("e", clock)];
@@ -14,10 +14,10 @@ public sealed class MemberTableTests
         tables[0].Beat(new Member("e", gone, Role.Follower, 0, null, 0));
         tables[0].Leave(gone);
         tables[1].Merge(tables[0].Rows());
-        Assert.True(Assert.Single(tables[1].Rows()).Gone, "who has not heard of it before believes those that have");
+        Assert.True(Assert.Single(tables[1].Rows()).Gone, "a peer accepts a recent tombstone for an unknown member");
         for (var minute = 1; minute <= 40; minute++)
         {
-            // One after the other starts anew and is told by the other, which counts from when it was told itself.
+            // The peers restart in turn and receive the tombstone from each other, which restarts its retention period.
             clock.Skip(TimeSpan.FromMinutes(1));
             tables[minute % 2].Merge(tables[1 - (minute % 2)].Rows());
             if (minute % 5 == 0)

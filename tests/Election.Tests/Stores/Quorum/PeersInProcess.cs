@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Some peers in this process, each behind a web server of its own on loopback.</summary>
+/// <summary>A cluster of in-process peers, each with a separate web server on the loopback interface.</summary>
 internal sealed class PeersInProcess : IAsyncDisposable
 {
     public const string Key = "a key for tests alone";
@@ -29,7 +29,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
         return peers;
     }
 
-    /// <summary>All end and start again, with what they stored or without.</summary>
+    /// <summary>Stops and restarts all peers, optionally deleting their data.</summary>
     public async Task RestartAsync(bool wiped = false)
     {
         await CloseAsync();
@@ -50,7 +50,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
         });
     }
 
-    /// <summary>Somebody who says to be the first peer, from a folder of its own.</summary>
+    /// <summary>Creates a second store that claims to be the first peer, with a separate data folder.</summary>
     public QuorumStore Strange(string key = Key, params string[] initial) => new(
         new QuorumOptions
         {
@@ -82,7 +82,10 @@ internal sealed class PeersInProcess : IAsyncDisposable
         await Task.WhenAll(Stores.Select(ConnectedAsync));
     }
 
-    /// <summary>A connection takes its time where all cores are busy with other tests: no fact is about that.</summary>
+    /// <summary>
+    /// Waits until the peer reaches a majority. Connecting can be slow when other tests keep all cores busy, and no
+    /// test measures that.
+    /// </summary>
     private static async Task ConnectedAsync(QuorumStore store)
     {
         for (var attempt = 1; ; attempt++)
@@ -94,7 +97,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
             }
             catch (StoreUnavailableException) when (attempt < 40)
             {
-                // Asked again: each answer waits for a while by itself.
+                // Retry without a delay, because each attempt already waits for its timeout.
             }
         }
     }
@@ -111,7 +114,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     private async Task ServeAsync(Uri address, QuorumStore store)
     {
-        // The other builders read and watch configuration files, which is costly for the hundreds of servers of a test run.
+        // The other builders read and watch configuration files, which is costly with hundreds of test servers.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
         builder.WebHost.UseKestrelCore().UseUrls(address.GetLeftPart(UriPartial.Authority));

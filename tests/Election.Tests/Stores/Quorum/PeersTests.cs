@@ -2,7 +2,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Restarts, eligibility, lost majorities and onlookers, with the peers in this process.</summary>
+/// <summary>
+/// Tests restarts, voter promotion, loss of the majority and read-only clients with in-process peers.
+/// </summary>
 public sealed class PeersTests
 {
     private const string Election = "e";
@@ -13,7 +15,7 @@ public sealed class PeersTests
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public async Task Restarted_peers_know_the_ledger_and_take_no_leader_before_the_lease_that_they_promised_is_over()
+    public async Task Restarted_peers_keep_the_ledger_and_elect_no_leader_until_the_promised_lease_expires()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         var before = await Acquire(peers.Stores[0], "p1");
@@ -22,13 +24,13 @@ public sealed class PeersTests
         await peers.RestartAsync();
         var after = await Acquire(peers.Stores[1], "p2");
         Assert.True(after.Term.Token > before.Term.Token);
-        Assert.True(after.AnchoredAt >= stopped + Lease.ToTicksOf(BootClock.Instance), "it led within the lease that a restarted peer had promised");
+        Assert.True(after.AnchoredAt >= stopped + Lease.ToTicksOf(BootClock.Instance), "a leader was elected during the lease that a restarted peer had promised");
         Assert.Equal("value", (await peers.Stores[2].ReadAsync(Election, "key", default))["key"]);
         await Assert.ThrowsAsync<StaleTermException>(() => peers.Stores[0].WriteAsync(before.Term, "key", "stale", default).AsTask());
     }
 
     [Fact]
-    public async Task Tokens_grow_although_every_data_folder_was_lost()
+    public async Task Tokens_increase_even_if_every_data_folder_is_lost()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         var before = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(1));
@@ -37,7 +39,7 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task Of_many_writes_the_log_keeps_a_snapshot_and_the_newest_and_restores_all()
+    public async Task After_many_writes_the_log_is_compacted_and_the_state_is_restored_on_restart()
     {
         await using var peers = await PeersInProcess.StartAsync(1);
         var grant = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(60));
@@ -52,7 +54,7 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task Without_a_majority_every_call_says_so_and_with_it_they_go_on()
+    public async Task Calls_fail_without_a_majority_and_succeed_when_it_is_restored()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         var grant = await Acquire(peers.Stores[0], "p1");
@@ -70,7 +72,7 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task Who_is_not_eligible_is_not_granted_the_seat_until_the_leader_makes_it_so()
+    public async Task A_peer_is_not_granted_the_lease_until_the_leader_makes_it_eligible()
     {
         await using var peers = await PeersInProcess.StartAsync(3, "p1");
         var waiting = peers.Stores[1].AcquireAsync(Stand("p2", Lease), default).AsTask();
@@ -83,7 +85,7 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task An_onlooker_with_the_key_sees_leader_members_and_ledger()
+    public async Task A_client_with_the_key_reads_the_leader_the_members_and_the_ledger()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         await using var client = peers.Client();
@@ -104,13 +106,13 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task An_onlooker_counts_the_peers_that_were_made_eligible_later()
+    public async Task A_client_counts_peers_that_were_made_eligible_later()
     {
         await using var peers = await PeersInProcess.StartAsync(3, "p1");
         await using var client = peers.Client("p1");
         var first = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(60));
         await peers.Stores[0].MakeEligibleAsync(Election, "p2", default).WaitAsync(Bound);
-        // The next change waits for a lease under this one.
+        // The next membership change waits until a lease is confirmed under this one.
         await peers.Stores[0].RenewAsync(first.Term, TimeSpan.FromSeconds(60), default).AsTask().WaitAsync(Bound);
         await peers.Stores[0].MakeEligibleAsync(Election, "p3", default).WaitAsync(Bound);
         await peers.Stores[0].ReleaseAsync(first.Term, default);
@@ -120,7 +122,7 @@ public sealed class PeersTests
         Assert.True(await sightings.MoveNextAsync().AsTask().WaitAsync(Bound));
         Assert.Equal(next.Term.Token, sightings.Current.Leader?.Term);
 
-        // Nor is the one that could vote from the start a majority any more.
+        // The only initial voter is no longer a majority on its own.
         peers.Stores[0].IsCut = static () => false;
         peers.Stores[1].IsCut = peers.Stores[2].IsCut = static () => true;
         var none = await Assert.ThrowsAsync<StoreUnavailableException>(() => client.ListAsync(Election, default));

@@ -2,7 +2,7 @@ using AspireElection.Conformance;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Three peers, of which the suite is given one after the other.</summary>
+/// <summary>Runs the store conformance suite against three peers, which are handed to the tests in rotation.</summary>
 public sealed class QuorumConformance : StoreConformance<QuorumStore>
 {
     private readonly Dictionary<(string Election, long Invented), Grant> _granted = [];
@@ -11,10 +11,12 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
     private PeersInProcess _peers = null!;
     private int _created;
 
-    /// <summary>A peer that was granted a term without telling its candidate gives it back at once.</summary>
+    /// <summary>A peer immediately releases a term that it won but could not grant to its candidate.</summary>
     protected override bool ReclaimsOrphans => false;
 
-    /// <summary>A leader waits one slot for its peers to report their candidates, and then chooses among those it knows.</summary>
+    /// <summary>
+    /// A leader waits one slot for its peers to report their candidates, and then chooses among those it knows.
+    /// </summary>
     protected override TimeSpan Turn => TimeSpan.FromMilliseconds(50);
 
     public override async ValueTask InitializeAsync() => _peers = await PeersInProcess.StartAsync(3);
@@ -31,7 +33,10 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
     protected override async Task<int> CountWaitingAsync(string election) =>
         (await Task.WhenAll(_peers.Stores.Select(s => s.WaitingAsync(election)))).Sum();
 
-    /// <summary>Only the leader writes: what a fact invents becomes a term of its candidate, the one before being given back.</summary>
+    /// <summary>
+    /// Only the leader can write, so a term that a test made up is mapped to a real term of its candidate, after the
+    /// previous term is released.
+    /// </summary>
     protected override async ValueTask<Term> GrantedAsync(IElectionStore store, Term invented)
     {
         await _granting.WaitAsync();

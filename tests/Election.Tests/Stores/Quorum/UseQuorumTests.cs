@@ -7,13 +7,13 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Peers as a user has them: a web host each, added by <c>UseQuorum</c>.</summary>
+/// <summary>Tests peers configured as in an application: one web host each, registered with <c>UseQuorum</c>.</summary>
 public sealed class UseQuorumTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Three_web_hosts_elect_among_themselves_and_the_others_go_on_when_the_leaders_stops()
+    public async Task Three_web_hosts_elect_a_leader_and_elect_another_when_it_stops()
     {
         using var folder = new LockFolder();
         var peers = Enumerable.Range(1, 3).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
@@ -82,7 +82,7 @@ public sealed class UseQuorumTests
     }
 
     [Fact]
-    public async Task Two_peers_with_one_address_end_the_start()
+    public async Task Two_peers_with_the_same_address_fail_host_startup()
     {
         using var folder = new LockFolder();
         var peers = new Dictionary<string, Uri> { ["a"] = new("http://h:1"), ["b"] = new("http://H:1/"), ["c"] = new("http://h:2") };
@@ -90,7 +90,7 @@ public sealed class UseQuorumTests
         builder.AddElection("jobs").UseQuorum(Options("a", peers, folder.Path));
         await using var app = builder.Build();
         var wrong = await Assert.ThrowsAsync<ArgumentException>(() => app.StartAsync());
-        Assert.StartsWith("Peers has the address 'h:1' for 'a' and 'b'; allowed: an address for each", wrong.Message, StringComparison.Ordinal);
+        Assert.StartsWith("Peers has the address 'h:1' for 'a' and 'b'; allowed: a unique address for each peer", wrong.Message, StringComparison.Ordinal);
     }
 
     private static WebApplication Build(string id, Dictionary<string, Uri> peers, string folder, bool hasMigrations = false)
@@ -108,7 +108,7 @@ public sealed class UseQuorumTests
         var app = builder.Build();
         var peer = app.Services.GetRequiredService<QuorumStore>();
         PeersInProcess.MapQuorum(app, peer);
-        // The web server would wait for the connections of the others.
+        // Otherwise the web server would wait for the other peers' connections to close.
         app.Lifetime.ApplicationStopping.Register(() => _ = peer.CloseLinesAsync());
         return app;
     }

@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>The properties of figure 3 of the paper, and what a lease adds to them.</summary>
+/// <summary>Checks the safety properties in figure 3 of the Raft paper, plus those of the lease.</summary>
 internal sealed class RaftCheckers(RaftHistory history)
 {
     private readonly Dictionary<long, int> _leaders = [];
@@ -14,7 +14,10 @@ internal sealed class RaftCheckers(RaftHistory history)
     private int _trusted = -1;
     private long _vacantSince;
 
-    /// <summary>Several campaigns that came to nothing; a lease of a calm history is thirty times that.</summary>
+    /// <summary>
+    /// The longest allowed time without a leader in a calm history. It covers several failed campaigns; the lease
+    /// duration is thirty times longer.
+    /// </summary>
     private const long MostVacant = 2_000 * RaftPlan.Ms;
 
     public long LastAcknowledged { get; private set; }
@@ -25,10 +28,10 @@ internal sealed class RaftCheckers(RaftHistory history)
 
     public int Reads { get; private set; }
 
-    /// <summary>In a calm history.</summary>
+    /// <summary>The longest time without a leader. Measured only in calm histories.</summary>
     public long LongestVacancy { get; private set; }
 
-    /// <summary>When the last leader was seated.</summary>
+    /// <summary>When the last leader acquired the lease.</summary>
     public long SettledAt => _trustedSince;
 
     /// <summary>Election safety: at most one leader in a term.</summary>
@@ -45,7 +48,7 @@ internal sealed class RaftCheckers(RaftHistory history)
             HasAllCommitted(node, first.Term);
     }
 
-    /// <summary>State machine safety: nobody applies another entry at an index.</summary>
+    /// <summary>State machine safety: no two peers apply different entries at the same index.</summary>
     public void Applied(RaftNode node, LogEntry entry, ulong state)
     {
         if (!_committed.TryAdd(entry.Index, (entry.Term, node.Raft.Term, state)))
@@ -57,39 +60,41 @@ internal sealed class RaftCheckers(RaftHistory history)
 
     public void Acknowledged(LogEntry entry) => LastAcknowledged = Math.Max(LastAcknowledged, entry.Index);
 
-    /// <summary>A read sees all that was acknowledged before it began.</summary>
+    /// <summary>A read must observe every write that was acknowledged before it started.</summary>
     public void Read(RaftNode node, long atLeast, long readIndex)
     {
         Reads++;
         if (readIndex < atLeast)
-            throw new RaftFailure("StaleRead", $"{node.Plan.Id} reads at {readIndex}, {atLeast} was acknowledged before");
+            throw new RaftFailure("StaleRead", $"{node.Plan.Id} read at index {readIndex}, but index {atLeast} was already acknowledged");
     }
 
-    /// <summary>Lease safety, in true time: nobody begins to trust while another does.</summary>
+    /// <summary>Lease safety: in true (simulated) time, the trust windows of two peers never overlap.</summary>
     public void Trusted(RaftNode node, long term)
     {
         foreach (var other in history.Nodes)
         {
             if (other != node && other.Trusts)
-                throw new RaftFailure("LeaseSafety", $"{node.Plan.Id} leads in {term} while {other.Plan.Id} trusts in {other.Seat.Term} for another {(other.Seat.TrueTrustEnd - history.Now) / 1e4:0.0} ms");
+                throw new RaftFailure("LeaseSafety", $"{node.Plan.Id} leads term {term} while {other.Plan.Id} still trusts term {other.Seat.Term} for another {(other.Seat.TrueTrustEnd - history.Now) / 1e4:0.0} ms");
         }
 
         if (term <= _lastTrusted)
-            throw new RaftFailure("TokensGrow", $"{node.Plan.Id} leads with {term} after {_lastTrusted}");
+            throw new RaftFailure("TokensGrow", $"{node.Plan.Id} leads term {term} after term {_lastTrusted}");
         _lastTrusted = term;
         _trusted = node.Index;
         _trustedSince = history.Now;
         Reigns++;
     }
 
-    /// <summary>Who gave a term back is never told that it was renewed.</summary>
+    /// <summary>A peer that released a term is never notified that it was renewed.</summary>
     public static void Told(RaftNode node, RaftEvent happened, long released)
     {
         if (happened is RoundConfirmed round && round.Term <= released)
-            throw new RaftFailure("ReleasedTerm", $"{node.Plan.Id} is told that {round.Term} was renewed, which it gave back");
+            throw new RaftFailure("ReleasedTerm", $"{node.Plan.Id} was notified of a renewal of term {round.Term}, which it had released");
     }
 
-    /// <summary>Where little goes wrong a seat that somebody stands for is taken without waiting for a lease.</summary>
+    /// <summary>
+    /// In a calm history, a waiting candidate acquires a free lease without waiting for the old one to expire.
+    /// </summary>
     public void Vacant()
     {
         if (history.Nodes.Any(n => n.Trusts) || !history.Nodes.Any(n => n.IsUp && n.Seat.Stands && n.Raft.IsEligible))
@@ -100,7 +105,7 @@ internal sealed class RaftCheckers(RaftHistory history)
 
         LongestVacancy = Math.Max(LongestVacancy, history.Now - _vacantSince);
         if (LongestVacancy > MostVacant)
-            throw new RaftFailure("Vacancy", $"nobody leads since {_vacantSince / 1e4:0.0} ms although somebody stands");
+            throw new RaftFailure("Vacancy", $"no leader since {_vacantSince / 1e4:0.0} ms although a candidate is waiting");
     }
 
     public void Finish()
@@ -110,18 +115,18 @@ internal sealed class RaftCheckers(RaftHistory history)
         if (standing.Length == 0)
             return;
         if (leaders.Length != 1)
-            throw new RaftFailure("Liveness", $"{leaders.Length} lead at the end");
+            throw new RaftFailure("Liveness", $"{leaders.Length} leaders at the end");
         var leader = leaders[0];
-        // No lease has run out there, and nobody makes way for a better one before.
+        // In a calm history no lease expires, and a leader does not yield to a better candidate before then.
         if (history.Plan.IsCalm)
             return;
         if (standing.Any(n => n.Seat.Priority > leader.Seat.Priority))
-            throw new RaftFailure("Liveness", $"{leader.Plan.Id} leads at the end, a better one waits");
+            throw new RaftFailure("Liveness", $"{leader.Plan.Id} leads at the end although a better candidate is waiting");
         if (_trusted != leader.Index || history.Now - _trustedSince < 1500 * RaftPlan.Ms)
-            throw new RaftFailure("Liveness", $"{leader.Plan.Id} leads only since {(history.Now - _trustedSince) / 1e4:0.0} ms");
+            throw new RaftFailure("Liveness", $"{leader.Plan.Id} has led for only {(history.Now - _trustedSince) / 1e4:0.0} ms");
         foreach (var node in history.Nodes)
         {
-            // The last write may be under way.
+            // The latest writes may still be in flight.
             if (node.Machine.Applied < _lastCommitted - 30)
                 throw new RaftFailure("Liveness", $"{node.Plan.Id} has applied {node.Machine.Applied} of {_lastCommitted}");
         }
@@ -129,7 +134,10 @@ internal sealed class RaftCheckers(RaftHistory history)
         HasAllCommitted(leader, long.MaxValue);
     }
 
-    /// <summary>Log matching: an entry is the same in all logs, and so is the one before it, and hence all before it.</summary>
+    /// <summary>
+    /// Log matching: entries with the same index and term are identical and have the same predecessor, so the logs
+    /// match up to that index.
+    /// </summary>
     private void MatchLogs(RaftNode node, Ready ready)
     {
         var previous = ready.CutFrom is { } cut ? node.Disk.TermAt(cut - 1) : null;
@@ -138,33 +146,33 @@ internal sealed class RaftCheckers(RaftHistory history)
             if (previous is not { } before)
                 throw new RaftFailure("LogMatching", $"{node.Plan.Id} stores {entry.Index} without the entry before it");
             if (before > entry.Term)
-                throw new RaftFailure("LogMatching", $"{node.Plan.Id} stores {entry.Index} of term {entry.Term} behind one of term {before}");
+                throw new RaftFailure("LogMatching", $"{node.Plan.Id} stores {entry.Index} of term {entry.Term} after an entry of term {before}");
             var (seenBefore, kind, data) = _entries.TryGetValue((entry.Index, entry.Term), out var known)
                 ? known
                 : _entries[(entry.Index, entry.Term)] = (before, entry.Kind, entry.Data);
             if (seenBefore != before || kind != entry.Kind || !data.AsSpan().SequenceEqual(entry.Data))
-                throw new RaftFailure("LogMatching", $"{node.Plan.Id} stores another entry {entry.Index} of term {entry.Term} than was seen before");
+                throw new RaftFailure("LogMatching", $"{node.Plan.Id} stores an entry {entry.Index} of term {entry.Term} that differs from one seen earlier");
             previous = entry.Term;
         }
     }
 
     /// <summary>
-    /// Leader completeness: the log of a leader holds all that was committed in earlier terms. An entry of an earlier
-    /// term may have been committed in a later one, while this leader won in between and stood still.
+    /// Leader completeness: a leader's log contains every entry committed in earlier terms. What counts is the term in
+    /// which an entry was committed, because a stalled leader may have won between the entry's own term and that one.
     /// </summary>
     private void HasAllCommitted(RaftNode node, long leads)
     {
         for (var index = (node.Disk.Snapshot?.Index ?? 0) + 1; index <= _lastCommitted; index++)
         {
             if (_committed.TryGetValue(index, out var entry) && entry.CommittedIn < leads && node.Disk.TermAt(index) != entry.Term)
-                throw new RaftFailure("LeaderCompleteness", $"{node.Plan.Id} leads {leads} without entry {index} of term {entry.Term}, which is committed");
+                throw new RaftFailure("LeaderCompleteness", $"{node.Plan.Id} leads term {leads} without entry {index} of term {entry.Term}, which is committed");
         }
     }
 
     private void Agree(RaftNode node, long index, ulong state)
     {
         if (_committed.TryGetValue(index, out var known) && known.State != state)
-            throw new RaftFailure("StateMachineSafety", $"{node.Plan.Id} has another state at {index} than was applied before");
+            throw new RaftFailure("StateMachineSafety", $"{node.Plan.Id} has a state at index {index} that differs from the one applied earlier");
     }
 
     private string Id(int node) => history.Plan.Nodes[node].Id;

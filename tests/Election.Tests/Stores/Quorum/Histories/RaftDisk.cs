@@ -3,7 +3,7 @@ using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>What is left of a peer when it crashes.</summary>
+/// <summary>A simulated disk: the state of a peer that survives a crash.</summary>
 internal sealed class RaftDisk
 {
     public HardState? HardState { get; private set; }
@@ -30,7 +30,10 @@ internal sealed class RaftDisk
         Entries.AddRange(ready.Entries);
     }
 
-    /// <summary>A crash in the middle of a write: none of it, some of it, or all but the last entries.</summary>
+    /// <summary>
+    /// Simulates a crash during a write, which persists nothing, only the hard state, or a prefix of the entries as
+    /// well.
+    /// </summary>
     public void Tear(Ready ready, Dice dice)
     {
         if (dice.Hits(0.3))

@@ -1,11 +1,11 @@
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>Lets faults begin and end.</summary>
+/// <summary>Injects faults and schedules their end.</summary>
 internal static class RaftFaults
 {
     public static void Begin(RaftHistory history, RaftFault fault)
     {
-        // Whoever leads is hit most often; nobody would notice the fall of a follower.
+        // Most faults target the leader, because a follower's failure has little effect.
         var node = fault.Node >= 0
             ? history.Nodes[fault.Node]
             : history.Nodes.FirstOrDefault(n => n.Trusts) ?? history.Nodes[0];
@@ -57,7 +57,9 @@ internal static class RaftFaults
         history.At(until, () => Array.ForEach(cut, c => history.Network.Cut(c.f, c.t, -1)));
     }
 
-    /// <summary>Somebody asks the leader, whoever that is, to take all others in, one by one.</summary>
+    /// <summary>
+    /// Repeatedly requests the current leader to promote the remaining peers to voters, one at a time.
+    /// </summary>
     private static void TryEligible(RaftHistory history, RaftFault fault, int tries)
     {
         history.Nodes.FirstOrDefault(n => n.Trusts)?.MakeEligible();

@@ -3,10 +3,12 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>The protocol of the quorum store in thousands of histories, each from a seed.</summary>
+/// <summary>
+/// Runs the quorum store's Raft implementation through many simulated histories, each generated from a seed.
+/// </summary>
 /// <remarks>
-/// A longer run, or other seeds: <c>RAFT_HISTORIES=1000000 FIRST_SEED=500000 dotnet test tests/Election.Tests --filter
-/// Raft_histories_keep_every_property</c>; a failure says how to replay it.
+/// For a longer run or other seeds: <c>RAFT_HISTORIES=1000000 FIRST_SEED=500000 dotnet test tests/Election.Tests
+/// --filter Raft_histories_keep_every_property</c>. A failure prints the command to replay it.
 /// </remarks>
 public sealed class RaftHistoriesTests(ITestOutputHelper output)
 {
@@ -17,11 +19,11 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     public void Raft_histories_keep_every_property() => Explore(output, FromEnvironment("RAFT_HISTORIES", Usual));
 
     /// <remarks>
-    /// The first seeds waited for the end of a lease: 580 because a candidate of a higher term took the seat from the one that had
-    /// won, 647 and 943 because the news of a release was lost, which was said once.
+    /// The fixed seeds are regression cases. In 580 a candidate with a higher term deposes the winner; in 647 and 943
+    /// the first release notification is lost.
     /// </remarks>
     [Fact]
-    public void Where_little_goes_wrong_nobody_waits_for_a_lease()
+    public void In_calm_histories_no_candidate_waits_for_a_lease_to_expire()
     {
         var first = FromEnvironment("FIRST_SEED", 1);
         var more = FromEnvironment("RAFT_HISTORIES", UsualCalm);
@@ -34,7 +36,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
             longest = Math.Max(longest, history.Check.LongestVacancy);
         }
 
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"nobody led for at most {longest / 1e4:0} ms while somebody stood"));
+        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"longest time without a leader while a candidate was waiting: {longest / 1e4:0} ms"));
     }
 
     [Fact]
@@ -52,7 +54,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
 
     internal static void Explore(ITestOutputHelper output, ulong count)
     {
-        // The default run leaves a core to the tests beside it, which hold real leases.
+        // The default run leaves one core for concurrent tests, which hold real-time leases.
         var threads = count > Usual ? 2 : 1;
         var first = FromEnvironment("FIRST_SEED", 1);
         var watch = Stopwatch.StartNew();
@@ -78,12 +80,12 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         });
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{count} histories in {watch.Elapsed.TotalSeconds:0.0} s: {reigns} terms, {commits} commits, {reads} reads, {messages} messages; the last leader was seated at most {latest / 1e4:0} ms after the last fault"));
+            $"{count} histories in {watch.Elapsed.TotalSeconds:0.0} s: {reigns} terms, {commits} commits, {reads} reads, {messages} messages; the last leader was elected at most {latest / 1e4:0} ms after the last fault"));
         if (run.LowestBreakIteration is { } failed)
             Assert.Fail(Tell(first + (ulong)failed));
     }
 
-    /// <summary>All that is known of a history, for people.</summary>
+    /// <summary>Replays a history with tracing and returns a full report for display.</summary>
     internal static string Tell(ulong seed, bool calm = false)
     {
         var history = new RaftHistory(new RaftPlan(seed, calm), told: true);
@@ -91,8 +93,8 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         return string.Join(
             Environment.NewLine,
             [
-                $"seed {seed} breaks {failure?.Message}; to replay it:",
-                $"RAFT_HISTORIES=1 FIRST_SEED={seed} dotnet test tests/Election.Tests --filter {(calm ? nameof(Where_little_goes_wrong_nobody_waits_for_a_lease) : nameof(Raft_histories_keep_every_property))}",
+                $"seed {seed} violates {failure?.Message}; to replay it:",
+                $"RAFT_HISTORIES=1 FIRST_SEED={seed} dotnet test tests/Election.Tests --filter {(calm ? nameof(In_calm_histories_no_candidate_waits_for_a_lease_to_expire) : nameof(Raft_histories_keep_every_property))}",
                 history.Plan.ToString(),
                 .. history.Plan.Nodes.Select(n => "  " + n),
                 .. history.Plan.Faults.OrderBy(f => f.At).Select(f => "  " + f),
@@ -101,7 +103,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
             ]);
     }
 
-    /// <summary>Null when no checker found anything.</summary>
+    /// <summary>Runs the history and returns its failure, or null if all checks passed.</summary>
     internal static Exception? Failure(RaftHistory history)
     {
         try
@@ -109,7 +111,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
             history.Run();
             return null;
         }
-        // A mistake may as well break the machine; whatever it throws is a finding.
+        // A mutant may also crash the state machine, so any exception counts as a failure.
         catch (Exception exception)
         {
             return exception;

@@ -2,13 +2,15 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>What a checker found.</summary>
+/// <summary>A property violation found by a checker.</summary>
 internal sealed class RaftFailure(string checker, string message) : Exception($"{checker}: {message}")
 {
     public string Checker => checker;
 }
 
-/// <summary>One run of the protocol from a seed: true time, network, disks and peers on one thread.</summary>
+/// <summary>
+/// One deterministic run of the protocol from a seed. Time, network, disks and peers are simulated on one thread.
+/// </summary>
 internal sealed class RaftHistory
 {
     private const int MostSteps = 60_000;
@@ -43,7 +45,7 @@ internal sealed class RaftHistory
 
     public IReadOnlyList<string> Lines => _lines;
 
-    /// <summary>Over all that happened, to compare two runs of one seed.</summary>
+    /// <summary>A hash of all recorded events, used to compare two runs of the same seed.</summary>
     public ulong Hash { get; private set; } = 14695981039346656037;
 
     public static int IndexOf(string id) => id[0] - 'a';
@@ -59,7 +61,7 @@ internal sealed class RaftHistory
             _lines.Add(string.Create(CultureInfo.InvariantCulture, $"{Now / 1e4,10:0.00} ms  {(node < 0 ? "-" : Plan.Nodes[node].Id)}  {what}"));
     }
 
-    /// <exception cref="RaftFailure">A checker found something.</exception>
+    /// <exception cref="RaftFailure">A checker found a violation.</exception>
     public void Run()
     {
         foreach (var node in Nodes)

@@ -3,7 +3,7 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>What the driver keeps above the log: a state that depends on every entry, writes, reads and snapshots.</summary>
+/// <summary>The simulated state machine: a hash over all applied entries, with writes, reads and snapshots.</summary>
 internal sealed class RaftMachine(RaftHistory history, RaftNode node)
 {
     private readonly Dictionary<long, long> _writes = [];
@@ -13,7 +13,7 @@ internal sealed class RaftMachine(RaftHistory history, RaftNode node)
 
     public long Applied { get; private set; }
 
-    /// <summary>Over all entries so far.</summary>
+    /// <summary>A hash of all entries applied so far.</summary>
     public ulong State { get; private set; } = 1;
 
     public void Restart(Snapshot? snapshot)
@@ -27,7 +27,7 @@ internal sealed class RaftMachine(RaftHistory history, RaftNode node)
     public void Apply(LogEntry entry)
     {
         if (entry.Index != Applied + 1)
-            throw new RaftFailure("AppliedInOrder", $"{node.Plan.Id} is given {entry.Index} after {Applied}");
+            throw new RaftFailure("AppliedInOrder", $"{node.Plan.Id} applies index {entry.Index} after index {Applied}");
         Applied = entry.Index;
         State = (State ^ (ulong)entry.Term ^ ((ulong)entry.Kind << 60)) * 1099511628211;
         foreach (var octet in entry.Data)
@@ -40,13 +40,13 @@ internal sealed class RaftMachine(RaftHistory history, RaftNode node)
 
     public void Write(TimeSpan now)
     {
-        // Whether it is still trusted in or not: a leader that is deposed must not be able to do harm by this.
+        // Write even outside the trust window: writes by a deposed leader must be harmless.
         if (!node.Raft.Leads)
             return;
         var proposal = node.Raft.Propose(now, node.Raft.Term, Encoding.UTF8.GetBytes($"{node.Plan.Id}{++_written}"));
         if (proposal.Taken)
             _writes[proposal.Index] = node.Raft.Term;
-        // A read begins: everything acknowledged before must be in what it sees.
+        // Start a read, which must observe every write acknowledged so far.
         var round = node.Raft.Beat(now, node.Raft.Term, TimeSpan.Zero);
         if (round != 0)
             _reads[round] = (history.Check.LastAcknowledged, node.Raft.Commit);

@@ -5,21 +5,23 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>The checkers of the histories are shown to fail: each of these mistakes is caught by one of them.</summary>
+/// <summary>Validates the history checkers by mutation testing: each mutant of the protocol must be detected.</summary>
 [FullTier]
 [Collection(AloneOnTheCores.Name)]
 public sealed class RaftMistakesTests(ITestOutputHelper output)
 {
-    /// <summary>At most; the first failure ends it.</summary>
+    /// <summary>The maximum number of histories per mutant. The search stops at the first failure.</summary>
     private const int Histories = 20_000;
 
-    // Far more than any needs: on a busy machine the slowest take twenty times what they take alone.
+    // The limit is generous because the slowest mutants take twenty times longer on a busy machine.
     private const double SecondsForOne = 300;
 
     [Fact]
-    public void Each_mistake_in_the_protocol_is_caught() => MistakeHunt.Catch(output, RaftMistakes.All, Search);
+    public void Every_mutant_of_the_protocol_is_detected() => MistakeHunt.Catch(output, RaftMistakes.All, Search);
 
-    /// <summary>Runs in the world of the mistake: <c>checker|seed|message</c>, or null.</summary>
+    /// <summary>
+    /// Runs inside the mutated assemblies. Returns the first failure as <c>checker|seed|message</c>, or null.
+    /// </summary>
     public static string? FirstFailure(int count, double seconds)
     {
         var watch = Stopwatch.StartNew();
@@ -33,7 +35,7 @@ public sealed class RaftMistakesTests(ITestOutputHelper output)
         return null;
     }
 
-    /// <summary>Without a mistake nothing may be found, in no scenario either.</summary>
+    /// <summary>Searches for a failure. The unmutated code must pass both the histories and all scenarios.</summary>
     private static string? Search(MistakenWorld world, Mistake mistake)
     {
         if (mistake == Mistake.None)

@@ -3,7 +3,9 @@ using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>Loses, doubles, delays and reorders; is cut in two, or in one direction.</summary>
+/// <summary>
+/// A simulated network that drops, duplicates, delays and reorders messages, with symmetric and one-way partitions.
+/// </summary>
 internal sealed class RaftNetwork(RaftHistory history, Dice dice)
 {
     private readonly Dictionary<(int From, int To), int> _cut = [];

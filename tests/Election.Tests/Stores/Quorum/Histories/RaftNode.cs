@@ -4,7 +4,7 @@ using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>One peer: its process (which crashes, pauses and is slow), its clock and its disk.</summary>
+/// <summary>A simulated peer: its process (which can crash, pause and slow down), its clock and its disk.</summary>
 internal sealed class RaftNode
 {
     private readonly RaftHistory _history;
@@ -103,7 +103,7 @@ internal sealed class RaftNode
         Run();
     }
 
-    /// <summary>Somebody asks this process for something, once it runs.</summary>
+    /// <summary>Queues an action that runs the next time this process is running.</summary>
     public void Do(Action<TimeSpan> order)
     {
         if (!IsUp)
@@ -126,8 +126,8 @@ internal sealed class RaftNode
         for (var i = 0; IsUp && !IsPaused && _storing is null; i++)
         {
             if (i > 10_000)
-                throw new RaftFailure("Bounded", $"{Plan.Id} never comes to rest");
-            // The driver may take several messages at once before it stores anything.
+                throw new RaftFailure("Bounded", $"{Plan.Id} never becomes idle");
+            // The driver may process several messages before it persists anything.
             for (var batch = 1 + _dice.Next(4); batch > 0 && _inbox.TryDequeue(out var message); batch--)
                 Raft.Step(Local, message);
             if (_orders.TryDequeue(out var order))
@@ -162,7 +162,7 @@ internal sealed class RaftNode
         {
             if (!IsUp || life != _life)
                 return;
-            // What a stopped process has handed to the disk is stored, but nobody goes on from there yet.
+            // A paused process's write still completes, but the process does not continue until it resumes.
             if (IsPaused)
             {
                 _history.At(_pausedUntil, () => Stored(life));
@@ -192,7 +192,8 @@ internal sealed class RaftNode
             Machine.Restart(ready.Snapshot);
         foreach (var entry in ready.Committed)
             Machine.Apply(entry);
-        // What one of these events makes the driver give back is still told of by those behind it.
+        // Read the released term first: if one of these events triggers a release, later events in the batch may still
+        // refer to that term.
         var released = Seat.Released;
         foreach (var happened in ready.Events)
         {
@@ -211,7 +212,7 @@ internal sealed class RaftNode
         var local = Raft.WakeAt < Seat.WakeAt ? Raft.WakeAt : Seat.WakeAt;
         if (local == TimeSpan.MaxValue)
             return;
-        // Timers are late.
+        // Timers fire late.
         var at = Math.Max(TrueTime(local), _history.Now + 1) + _dice.Between(0, 5 * RaftPlan.Ms);
         if (at >= _wakesAt)
             return;

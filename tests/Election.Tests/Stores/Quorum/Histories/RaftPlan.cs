@@ -17,44 +17,49 @@ internal enum RaftFaultKind
     MakeEligible,
 }
 
-/// <summary>One thing that goes wrong, or that somebody asks for.</summary>
-/// <param name="Kind">What.</param>
-/// <param name="At">When, in ticks of true time.</param>
-/// <param name="For">For how long; until the restart of a crash.</param>
-/// <param name="Node">Which peer.</param>
-/// <param name="Value">The other peers, a priority or a lateness.</param>
+/// <summary>An injected fault or operator action.</summary>
+/// <param name="Kind">The type of fault.</param>
+/// <param name="At">The start time, in ticks of true time.</param>
+/// <param name="For">The duration in ticks; for a crash, the time until the restart.</param>
+/// <param name="Node">The index of the affected peer; negative for the current leader.</param>
+/// <param name="Value">Depending on the type: a bit mask of peers, a priority or a delay.</param>
 internal sealed record RaftFault(RaftFaultKind Kind, long At, long For, int Node, long Value)
 {
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{Kind} of {Node} at {At / 1e4:0.0} ms for {For / 1e4:0.0} ms ({Value})");
 }
 
-/// <summary>One peer of a history.</summary>
+/// <summary>The parameters of one peer in a history.</summary>
 internal sealed record RaftNodePlan(string Id, double Rate, long Origin, int Priority, bool Stands, long Lease, long Fsync, long Starts);
 
-/// <summary>All that a history is made of, drawn from its seed.</summary>
+/// <summary>All parameters of a history, generated from its seed.</summary>
 internal sealed class RaftPlan
 {
     public const long Ms = TimeSpan.TicksPerMillisecond;
 
-    /// <summary>Faults end here.</summary>
+    /// <summary>The time at which all faults have ended.</summary>
     public const long FaultsEnd = 7_000 * Ms;
 
-    /// <summary>By then one leader is seated: restarted voters wait a lease, the next leader one, the better one another.</summary>
+    /// <summary>
+    /// The time by which there must be a stable leader. It allows one lease duration each for restarted voters, the
+    /// next leader, and a better candidate.
+    /// </summary>
     public const long SettledBy = FaultsEnd + 6_500 * Ms;
 
-    /// <summary>The lease of a calm history, which is longer than it: who waits for its end is found waiting.</summary>
+    /// <summary>
+    /// The lease duration in a calm history. It exceeds the history's length, so waiting for expiry is detected.
+    /// </summary>
     public const long LongLease = 60_000 * Ms;
 
     private readonly Dice _dice;
 
-    /// <param name="seed">Draws everything.</param>
+    /// <param name="seed">The seed from which all parameters are generated.</param>
     /// <param name="calm">See <see cref="IsCalm"/>.</param>
     public RaftPlan(ulong seed, bool calm = false)
     {
         Seed = seed;
         _dice = new Dice(seed);
-        // Crash after crash while votes are under way, and all at once on a network on which everything crosses.
+        // In a storm, peers start together on a slow network where messages cross, and crash repeatedly during votes.
         var storm = _dice.Hits(0.25);
         var count = _dice.Pick(1, 2, 3, 3, 3, 3, 4, 5, 5);
         var leases = _dice.Hits(0.7) ? [1000] : new long[] { 600, 1000, 1500 };
@@ -101,14 +106,17 @@ internal sealed class RaftPlan
         Faults = [.. Enumerable.Range(0, 12).Select(_ => DrawCalm())];
     }
 
-    /// <summary>Seats are given back, a peer stands still or is slow for a moment, a message is lost: no reason to wait for the end of a lease.</summary>
+    /// <summary>
+    /// Whether the history has only releases, short pauses, slowdowns and lost messages, none of which justifies
+    /// waiting for a lease to expire.
+    /// </summary>
     public bool IsCalm { get; }
 
     public ulong Seed { get; }
 
     public IReadOnlyList<RaftNodePlan> Nodes { get; }
 
-    /// <summary>How many are eligible from the start.</summary>
+    /// <summary>The number of initial voters.</summary>
     public int Eligible { get; }
 
     public double Loss { get; }
@@ -135,7 +143,7 @@ internal sealed class RaftPlan
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"seed {Seed}: {Nodes.Count} peers, {Eligible} eligible, loss {Loss}, doubled {Twice}, late {Late} up to {LongestLate / Ms} ms, trip {Trip / Ms} ms, writes every {WritesEvery / Ms} ms, snapshot every {CompactEvery}, {MostEntries} entries a message");
+        $"seed {Seed}: {Nodes.Count} peers, {Eligible} eligible, loss {Loss}, duplicated {Twice}, late {Late} up to {LongestLate / Ms} ms, latency {Trip / Ms} ms, writes every {WritesEvery / Ms} ms, snapshot every {CompactEvery}, {MostEntries} entries per message");
 
     private RaftFault DrawCalm()
     {
@@ -148,7 +156,7 @@ internal sealed class RaftPlan
     private RaftFault DrawFault()
     {
         var kind = (RaftFaultKind)_dice.Next(Enum.GetValues<RaftFaultKind>().Length);
-        // Half of all crashes hit the one that may lead, and the restart often comes inside of a lease.
+        // Half of the faults are short, so a crashed peer often restarts within a lease.
         var at = _dice.Between(200 * Ms, FaultsEnd - (1_500 * Ms));
         var lasts = _dice.Hits(0.5) ? _dice.Between(5 * Ms, 300 * Ms) : _dice.Between(300 * Ms, FaultsEnd - at);
         var value = kind switch

@@ -5,8 +5,8 @@ using AspireElection.Tests.Simulation.Histories;
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
 /// <summary>
-/// The candidate above the protocol, as the real one behaves: it stands, trusts from the anchor for the lease less a
-/// margin, renews, gives way to a better one, and gives back what it no longer trusts in.
+/// Models the real candidate on top of the protocol. It campaigns, trusts the lease from its anchor for the lease
+/// duration minus a margin, renews, yields to a better candidate, and releases a term after stepping down.
 /// </summary>
 internal sealed class SeatHolder(RaftHistory history, RaftNode node, Dice dice)
 {
@@ -26,17 +26,17 @@ internal sealed class SeatHolder(RaftHistory history, RaftNode node, Dice dice)
 
     public bool Wants => _wants;
 
-    /// <summary>Whether it stands in line.</summary>
+    /// <summary>Whether the candidate is waiting in the queue.</summary>
     public bool Stands => _standing;
 
     public int Priority => _priority;
 
-    /// <summary>When this node's trust ends if nothing more is confirmed; in true time.</summary>
+    /// <summary>When the trust window ends unless the lease is renewed, in true time.</summary>
     public long TrueTrustEnd => _term == 0 ? 0 : node.TrueTime(_trustedUntil);
 
     public long Term => _term;
 
-    /// <summary>The last term that was given back.</summary>
+    /// <summary>The last term that this candidate released.</summary>
     public long Released => _released;
 
     public TimeSpan WakeAt
@@ -108,9 +108,10 @@ internal sealed class SeatHolder(RaftHistory history, RaftNode node, Dice dice)
     {
         if (_wants && !_standing && _term == 0 && now >= _standAt)
         {
-            // Its own term of before, in which it no longer trusts, is in its way.
+            // Release this candidate's previous term, from which it has stepped down and which would block the
+            // election.
             node.Raft.Transfer(now, node.Raft.Term);
-            // Nor does it trust any more in one that another's higher term took.
+            // Also release a term that was lost to another peer's higher term.
             node.Raft.Disown(now, _lost);
             Stand(now);
         }
@@ -151,7 +152,8 @@ internal sealed class SeatHolder(RaftHistory history, RaftNode node, Dice dice)
                     _trustedUntil = until;
                 break;
             case Lost lost when lost.Term == _term:
-                // The real one trusts on until its next renewal is answered, or its thread has its turn: never beyond its lease.
+                // The real candidate keeps trusting the lease until its next renewal returns or its thread is
+                // scheduled, but never beyond the trust window.
                 _deposed = true;
                 _trustedUntil = now + (_trustedUntil > now ? LongestAfterLoss(_trustedUntil - now) * dice.NextDouble() : TimeSpan.Zero);
                 break;
@@ -183,14 +185,14 @@ internal sealed class SeatHolder(RaftHistory history, RaftNode node, Dice dice)
         {
             Name = node.Plan.Id,
             AtLeast = Math.Max(
-                // It has seen higher tokens than the log knows of.
+                // Sometimes the candidate has seen higher tokens than the log contains.
                 dice.Hits(0.1) ? node.Raft.Term + dice.Next(5) : 0,
-                // Or it counts by its wall clock, as the store does: then hardly any term is the one before and one more.
+                // The store derives terms from the wall clock, so they are rarely consecutive.
                 history.Plan.TermsAreTimes ? (now.Ticks - node.Plan.Origin) / TimeSpan.TicksPerMicrosecond : 0),
         });
     }
 
-    /// <summary>Trust ends first, the seat is given back after that.</summary>
+    /// <summary>Steps down first, and then releases the lease.</summary>
     private void End(TimeSpan now, bool release = true)
     {
         var term = _term;
@@ -200,7 +202,10 @@ internal sealed class SeatHolder(RaftHistory history, RaftNode node, Dice dice)
             Release(now, term);
     }
 
-    /// <summary>Where little goes wrong it is told soon; the others wait for it, as they must.</summary>
+    /// <summary>
+    /// How long a deposed leader may keep trusting the lease. In a calm history it learns of the loss quickly, because
+    /// the other peers must wait for it.
+    /// </summary>
     private TimeSpan LongestAfterLoss(TimeSpan left) => history.Plan.IsCalm && left > Pause ? Pause : left;
 
     private void EndLost(TimeSpan now)
@@ -211,13 +216,13 @@ internal sealed class SeatHolder(RaftHistory history, RaftNode node, Dice dice)
 
     private void Release(TimeSpan now, long term)
     {
-        // Lost meanwhile: it is given back all the same.
+        // The term may have been lost in the meantime; it must be released in that case too.
         node.Raft.Disown(now, term);
         if (!node.Raft.Transfer(now, term))
             return;
         _released = term;
-        // A renewal that was under way when the seat was given back, and a second release of the same term.
+        // Simulate a renewal that raced with the release, and a second release of the same term.
         if (node.Raft.Beat(now, term, Lease) != 0 || node.Raft.Transfer(now, term))
-            throw new RaftFailure("ReleasedTerm", $"{node.Plan.Id} can still renew term {term}, which it gave back");
+            throw new RaftFailure("ReleasedTerm", $"{node.Plan.Id} can still renew term {term}, which it released");
     }
 }

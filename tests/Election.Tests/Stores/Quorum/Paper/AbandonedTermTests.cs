@@ -2,14 +2,14 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
-/// <summary>Terms that nobody leads in, or not any more: the promises made to them must not keep the next leader waiting.</summary>
+/// <summary>Lease promises made to an abandoned term must not delay the next leader.</summary>
 public sealed class AbandonedTermTests
 {
     private static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
 
     private readonly RaftGroup _group = new();
 
-    // a wins its term by b, which promises its lease; c, which stood in a higher one, takes it from a and wins nothing.
+    // Peer a wins with b's vote and lease promise. Peer c, campaigning in a higher term, deposes a but does not win.
     [Fact]
     public void A_term_that_was_won_in_vain_binds_nobody()
     {
@@ -23,7 +23,8 @@ public sealed class AbandonedTermTests
         _group.RunWithin(600, () => _group.Peers.Values.Any(p => p.Leads));
     }
 
-    // The same after a was told that it leads: its candidate may trust, until it says that it does not.
+    // Peer a is deposed after Elected was raised, so its candidate may rely on the lease until it reports that it has
+    // stepped down.
     [Fact]
     public void A_term_that_was_lost_binds_the_others_until_nobody_trusts_in_it()
     {
@@ -49,11 +50,12 @@ public sealed class AbandonedTermTests
         _group.RunWithin(600, () => _group.Peers.Values.Any(p => p.Leads));
     }
 
-    // c leads after all, and is gone before b heard of it: a knows that nobody trusts in its own term, and says so when it stands.
+    // Peer c becomes the leader and fails before b learns of it. Peer a knows that its own term is released, and
+    // announces that when it campaigns.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_term_that_was_lost_to_a_leader_that_dies_binds_nobody(bool told)
+    public void A_term_lost_to_a_leader_that_then_fails_does_not_bind_its_voters(bool told)
     {
         Collide();
         Deliver("a", "b");
@@ -67,9 +69,9 @@ public sealed class AbandonedTermTests
         _group.RunWithin(600, () => _group["a"].Leads, "ab");
     }
 
-    // A candidacy that was cancelled while its term was being won leaves no lease behind.
+    // A candidacy that is canceled during its election must not leave a lease behind.
     [Fact]
-    public void A_term_that_was_won_for_nobody_is_given_back()
+    public void A_term_won_for_a_withdrawn_candidacy_is_released()
     {
         _group.Stand("a");
         _group.Wake("a");
@@ -82,7 +84,7 @@ public sealed class AbandonedTermTests
         Assert.Equal(RaftRole.Follower, _group["a"].Role);
     }
 
-    /// <summary>a stands in term 1 and c in term 9, each before it hears of the other.</summary>
+    /// <summary>Makes peer a campaign in term 1 and peer c in term 9, each unaware of the other.</summary>
     private void Collide()
     {
         _group.Stand("a", lease: LongLease);

@@ -2,11 +2,11 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
-/// <summary>Who stands and votes: thesis, section 4.1 (one server at a time) and 4.2.</summary>
+/// <summary>Voter configuration: Raft thesis, sections 4.1 (single-server changes) and 4.2.</summary>
 public sealed class EligibilityTests
 {
     [Fact]
-    public void Only_eligible_peers_stand_and_are_counted_and_the_others_replicate()
+    public void Only_voters_campaign_and_count_toward_a_majority_while_other_peers_only_replicate()
     {
         var group = new RaftGroup("abcde", "ab");
         group.Stand("e", 9);
@@ -20,14 +20,14 @@ public sealed class EligibilityTests
         Assert.DoesNotContain(group["a"].Line, s => s.Id == "e");
         group.Beat("a", "abe");
         Assert.Equal("x", group.Applied("e"));
-        // The round of a majority of all but not of the eligible confirms nothing.
+        // A majority of all peers that is not a majority of the voters does not confirm a round.
         group.Lose();
         Assert.False(group.Beat("a", "acde"));
     }
 
     // Thesis 4.1: the new configuration is used as soon as its entry is in the log.
     [Fact]
-    public void A_peer_is_counted_from_when_its_entry_is_in_the_log()
+    public void A_promoted_peer_counts_as_a_voter_as_soon_as_its_entry_is_appended()
     {
         var group = new RaftGroup("abc", "a");
         var term = group.Elect("a", "abc");
@@ -44,7 +44,8 @@ public sealed class EligibilityTests
         Assert.True(group["b"].Leads);
     }
 
-    // Thesis 4.1: one change at a time, and (Ongaro, raft-dev 2015) none before an entry of the own term is committed.
+    // Thesis 4.1: one change at a time, and (Ongaro, raft-dev 2015) none before an entry of the current term is
+    // committed.
     [Fact]
     public void The_next_change_waits_for_the_commit_of_the_one_before_and_for_a_lease_under_it()
     {
@@ -53,7 +54,8 @@ public sealed class EligibilityTests
         group.Do("a", r => r.MakeEligible(group.Now, term, "d"));
         Assert.Equal(Refusal.ChangePending, group["a"].MakeEligible(group.Now, term, "e").Refused);
         group.Deliver();
-        // Committed, perhaps by c and d. But a trusts by a lease of a and b: c, d and e could elect another within it.
+        // The change is committed, but a's lease may rest on only a and b. After another change, c, d and e could elect
+        // a second leader during that lease.
         Assert.Equal(group["a"].LastIndex, group["a"].Commit);
         Assert.Equal(Refusal.ChangePending, group["a"].MakeEligible(group.Now, term, "e").Refused);
         Assert.True(group.Beat("a"));
@@ -63,7 +65,7 @@ public sealed class EligibilityTests
     }
 
     [Fact]
-    public void A_change_that_makes_no_sense_is_refused()
+    public void An_invalid_membership_change_is_refused()
     {
         var group = new RaftGroup("abc", "ab");
         var term = group.Elect("a", "ab");
@@ -79,9 +81,9 @@ public sealed class EligibilityTests
         Assert.Equal(Refusal.Behind, group["a"].MakeEligible(group.Now, term, "c").Refused);
     }
 
-    // Thesis 4.1: a server always uses the latest configuration in its log; what is cut off was never in force.
+    // Thesis 4.1: a server always uses the latest configuration in its log, so truncation reverts a change.
     [Fact]
-    public void A_change_that_is_cut_off_is_undone()
+    public void A_truncated_membership_change_is_reverted()
     {
         var group = new RaftGroup("abc", "ab");
         group.Step(new Append("a", "b", 1, 0, 0, [new LogEntry(1, 1, EntryKind.Eligible, RaftGroup.Bytes("c"))], 0, 0, TimeSpan.Zero, []));
@@ -92,9 +94,10 @@ public sealed class EligibilityTests
         Assert.Equal(["a", "b"], group["b"].Eligible);
     }
 
-    // Thesis 4.2.2 ff.: a server votes for a candidate whatever its own configuration says; the candidate counts.
+    // Thesis 4.2.2 and following: a server votes regardless of the local configuration; the candidate decides which
+    // votes count.
     [Fact]
-    public void A_peer_that_does_not_know_yet_that_it_is_eligible_votes()
+    public void A_peer_that_has_not_learned_of_its_promotion_still_votes()
     {
         var group = new RaftGroup("abcd", "abc");
         Assert.True(group.Answer<VoteAnswer>(new VoteRequest("b", "d", 1, 5, 1, -1)).Granted);

@@ -2,14 +2,16 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
-/// <summary>Leases and reads: thesis, sections 4.2.3, 6.4 and 6.4.1; the rules of a restarted voter.</summary>
+/// <summary>
+/// Leases and reads (Raft thesis, sections 4.2.3, 6.4 and 6.4.1), including the rules for a restarted voter.
+/// </summary>
 public sealed class LeaseTests
 {
     private readonly RaftGroup _group = new();
 
-    // Thesis 4.2.3 and 6.4.1: no vote within the lease of a leader that was heard, and no change of term either.
+    // Thesis 4.2.3 and 6.4.1: during the leader's lease a voter neither grants a vote nor changes its term.
     [Fact]
-    public void A_voter_votes_for_nobody_within_the_leaders_lease()
+    public void A_voter_grants_no_vote_during_the_leaders_lease()
     {
         var term = _group.Elect("a");
         _group.Pass(990);
@@ -21,7 +23,7 @@ public sealed class LeaseTests
         Assert.True(_group.Answer<VoteAnswer>(new VoteRequest("c", "b", term + 1, 9, term, -1)).Granted);
     }
 
-    // The leader's lease counts, whatever the voter's own settings are.
+    // The lease duration sent by the leader applies, regardless of the voter's own settings.
     [Fact]
     public void The_leaders_lease_counts_and_a_shorter_one_takes_nothing_back()
     {
@@ -33,9 +35,9 @@ public sealed class LeaseTests
         Assert.True(_group.Answer<VoteAnswer>(new VoteRequest("c", "b", 2, 0, 0, -1)).Granted);
     }
 
-    // A leader of a later term waited for the end of every earlier lease: a long one need not be kept on.
+    // The leader of a later term waited for all earlier leases to expire, so a longer earlier promise can be dropped.
     [Fact]
-    public void The_lease_of_a_later_term_takes_the_place_of_a_longer_one()
+    public void The_lease_of_a_later_term_replaces_a_longer_earlier_lease()
     {
         Beat(1, TimeSpan.FromSeconds(30), 1);
         Beat(2, TimeSpan.FromSeconds(1), 1);
@@ -44,7 +46,7 @@ public sealed class LeaseTests
         Assert.True(_group.Answer<VoteAnswer>(new VoteRequest("c", "b", 3, 0, 0, -1)).Granted);
     }
 
-    // A promise is stored before it is answered; a restarted voter waits for the longest one.
+    // A promise is persisted before it is sent, and a restarted voter waits for the longest one.
     [Fact]
     public void A_restarted_voter_gives_no_vote_for_a_full_lease()
     {
@@ -60,9 +62,9 @@ public sealed class LeaseTests
         Assert.True(_group.Answer<VoteAnswer>(new VoteRequest("c", "b", 2, 0, 0, -1)).Granted);
     }
 
-    // A promise to this very term was longer than the first one after the restart: it is kept all the same.
+    // The promise made before the restart is longer than the first lease after it, and must still be honored.
     [Fact]
-    public void A_heartbeat_after_a_restart_does_not_shorten_what_was_promised_to_that_term()
+    public void A_heartbeat_after_a_restart_does_not_shorten_the_promise_for_that_term()
     {
         Beat(1, TimeSpan.FromSeconds(3), 1);
         _group.Restart("b");
@@ -80,7 +82,7 @@ public sealed class LeaseTests
         Assert.True(_group.Answer<VoteAnswer>(new VoteRequest("c", "b", 1, 0, 0, -1)).Granted);
     }
 
-    // Thesis 6.4.1: the lease counts from when the round was sent that a majority answered; each answer counts for its own round.
+    // Thesis 6.4.1: the lease starts when the confirmed round was sent, so each response counts only for its own round.
     [Fact]
     public void A_round_is_confirmed_by_answers_to_this_very_round()
     {
@@ -104,7 +106,7 @@ public sealed class LeaseTests
         AppendAnswer Confirms(string from, long round) => new(from, "a", term, true, 1, 1, 0, round);
     }
 
-    // An election that took long: trust counts from a round that was sent a short while ago.
+    // After a slow election, the trust window is anchored at a fresh round instead of the first one.
     [Fact]
     public void The_seat_is_held_from_the_sending_of_a_confirmed_round()
     {
@@ -125,7 +127,8 @@ public sealed class LeaseTests
         Assert.Equal(slow.Now, slow.Events<Elected>("a").Single().AnchoredAt);
     }
 
-    // Thesis 6.2: a leader steps down if an election timeout (here: its lease) passes without a round to a majority.
+    // Thesis 6.2: a leader steps down if an election timeout (here, its lease) elapses without a majority confirming a
+    // round.
     [Fact]
     public void A_leader_without_a_majority_steps_down_at_the_end_of_its_lease()
     {
@@ -140,7 +143,7 @@ public sealed class LeaseTests
         Assert.Equal(new MajorityMissing(2, 5), group.Events<MajorityMissing>("a").Last());
     }
 
-    // Nobody renews: neither entries nor what is sent again keep the seat.
+    // Neither new nor resent entries extend the lease.
     [Fact]
     public void Writes_do_not_keep_a_seat_that_nobody_renews()
     {
@@ -158,9 +161,9 @@ public sealed class LeaseTests
         _group.RunUntil(() => _group["b"].Leads);
     }
 
-    // Section 8 of the paper, thesis 6.4: a read asks a majority whether it is still led; that promises no lease.
+    // Paper section 8, thesis 6.4: a read confirms leadership with a majority but does not extend the lease.
     [Fact]
-    public void A_round_for_a_read_confirms_and_promises_nothing()
+    public void A_heartbeat_round_for_a_read_confirms_leadership_without_extending_the_lease()
     {
         var term = _group.Elect("a");
         _group.Pass(800);

@@ -9,11 +9,11 @@ public sealed class LogTests
     [Theory]
     [InlineData("a: one entry missing", new long[] { 1, 1, 1, 4, 4, 5, 5, 6, 6 })]
     [InlineData("b: many missing", new long[] { 1, 1, 1, 4 })]
-    [InlineData("c: one uncommitted too many", new long[] { 1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6 })]
+    [InlineData("c: one extra uncommitted entry", new long[] { 1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6 })]
     [InlineData("d: a later term's entries", new long[] { 1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7 })]
-    [InlineData("e: both", new long[] { 1, 1, 1, 4, 4, 4, 4 })]
-    [InlineData("f: both, over two terms", new long[] { 1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3 })]
-    public void The_logs_of_figure_7_become_the_leaders(string situation, long[] follower)
+    [InlineData("e: missing and extra entries", new long[] { 1, 1, 1, 4, 4, 4, 4 })]
+    [InlineData("f: missing and extra entries over two terms", new long[] { 1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3 })]
+    public void The_follower_logs_of_figure_7_converge_to_the_leaders_log(string situation, long[] follower)
     {
         var group = new RaftGroup("abcd");
         long[] leaders = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
@@ -27,7 +27,8 @@ public sealed class LogTests
         Assert.Equal("1 1 1 4 4 5 5 6 6 6 8", group.Terms("b"));
     }
 
-    // Figure 8: an entry of an earlier term on a majority may still be overwritten; only one of the own term commits it.
+    // Figure 8: an entry from an earlier term can be overwritten even if a majority has it. Only an entry from the
+    // current term commits it.
     [Fact]
     public void An_entry_of_an_earlier_term_is_not_committed_by_counting_it()
     {
@@ -37,7 +38,7 @@ public sealed class LogTests
         group.Restore("c", 3, 1);
         group.Restore("d", 3, 1);
         group.Restore("e", 3, 1, 3);
-        // (c): a leads in term 4; its entry of term 2 reaches c as well, that of term 4 does not yet.
+        // (c): a leads term 4. Its entry from term 2 has reached c, but its entry from term 4 has not.
         group.Stand("a");
         group.Wake("a");
         group.Deliver(m => m is PreVoteRequest or PreVoteAnswer or VoteRequest or VoteAnswer && m.From != "e" && m.To != "e");
@@ -47,7 +48,7 @@ public sealed class LogTests
         foreach (var peer in new[] { "b", "c" })
             group.Step(new AppendAnswer(peer, "a", term, true, 2, 1, 0, 0));
         Assert.True(group["a"].Commit < 2, "an entry of term 2 was committed by counting replicas");
-        // (e): once an entry of the own term is on a majority, all before it is committed.
+        // (e): once a majority has an entry from the current term, all earlier entries are committed.
         foreach (var peer in new[] { "b", "c" })
             group.Step(new AppendAnswer(peer, "a", term, true, 3, 2, 0, 0));
         Assert.Equal(3, group["a"].Commit);
@@ -55,7 +56,7 @@ public sealed class LogTests
 
     // Figure 2, AppendEntries RPC, rules 1 to 5.
     [Fact]
-    public void A_follower_keeps_the_rules_of_figure_2()
+    public void A_follower_applies_the_AppendEntries_rules_of_figure_2()
     {
         var group = new RaftGroup();
         group.Restore("b", 5, 1, 1, 4);
@@ -63,10 +64,10 @@ public sealed class LogTests
         Assert.False(group.Answer<AppendAnswer>(Append(5, 4, 4)).Matched);
         Assert.False(group.Answer<AppendAnswer>(Append(5, 3, 5)).Matched);
         Assert.Equal("1 1 4", group.Terms("b"));
-        // Overtaken appends that match take nothing back.
+        // A reordered request that matches does not truncate the log.
         Assert.Equal(2, group.Answer<AppendAnswer>(Append(5, 1, 1, 1)).Match);
         Assert.Equal("1 1 4", group.Terms("b"));
-        // A conflict cuts from there on.
+        // A conflict truncates the log from that index.
         Assert.Equal(3, group.Answer<AppendAnswer>(Append(5, 1, 1, 1, 5)).Match);
         Assert.Equal("1 1 5", group.Terms("b"));
 
@@ -76,7 +77,7 @@ public sealed class LogTests
 
     // Figure 2, rule 5: commitIndex = min(leaderCommit, index of last new entry).
     [Fact]
-    public void A_follower_commits_only_what_it_knows_to_be_the_leaders()
+    public void A_follower_commits_only_entries_known_to_match_the_leaders_log()
     {
         var group = new RaftGroup();
         group.Restore("b", 5, 1, 1, 4, 4);
@@ -85,9 +86,9 @@ public sealed class LogTests
         Assert.Equal("11", group.Applied("b"));
     }
 
-    // Figure 3, leader completeness; section 5.3: what was committed is never cut, whoever says so.
+    // Figure 3 (leader completeness) and section 5.3: a committed entry is never truncated, even on a leader's request.
     [Fact]
-    public void A_committed_entry_is_not_cut()
+    public void A_committed_entry_is_never_truncated()
     {
         var group = new RaftGroup();
         group.Restore("b", 5, 1, 1);
@@ -96,9 +97,9 @@ public sealed class LogTests
         Assert.Throws<InvalidOperationException>(() => group["b"].Step(group.Now, wrong));
     }
 
-    // Section 5.3: lost and reordered appends are sent again until all logs are the same.
+    // Section 5.3: the leader retries lost and reordered requests until all logs match.
     [Fact]
-    public void What_was_lost_is_sent_again_without_a_lease()
+    public void Lost_entries_are_resent_without_a_renewal()
     {
         var group = new RaftGroup();
         var term = group.Elect("a");
@@ -113,7 +114,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public void Proposals_are_bounded_and_only_of_the_leader_of_that_term()
+    public void Only_the_leader_of_the_term_accepts_proposals_and_only_up_to_the_uncommitted_limit()
     {
         var group = new RaftGroup();
         var term = group.Elect("a");

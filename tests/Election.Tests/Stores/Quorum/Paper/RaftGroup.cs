@@ -5,7 +5,10 @@ using AspireElection.Tests.Stores.Quorum.Histories;
 
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
-/// <summary>Peers, a clock and a wire in the hands of a test: nothing is delivered, lost or due before it says so.</summary>
+/// <summary>
+/// A Raft group whose clock and network are controlled by the test. No message is delivered or dropped, and no timer
+/// fires, unless the test requests it.
+/// </summary>
 internal sealed class RaftGroup
 {
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(1);
@@ -17,8 +20,8 @@ internal sealed class RaftGroup
     private readonly Dictionary<string, List<LogEntry>> _applied;
     private ulong _seed;
 
-    /// <param name="ids">One letter each.</param>
-    /// <param name="eligible">The same, or null for all.</param>
+    /// <param name="ids">The peer ids, one letter each.</param>
+    /// <param name="eligible">The initial voters, one letter each; null for all peers.</param>
     public RaftGroup(string ids = "abc", string? eligible = null)
     {
         _ids = [.. ids.Select(c => c.ToString())];
@@ -34,7 +37,7 @@ internal sealed class RaftGroup
 
     public Dictionary<string, RaftState> Peers { get; } = [];
 
-    /// <summary>What was sent and neither delivered nor lost.</summary>
+    /// <summary>The messages that were sent but not yet delivered or dropped.</summary>
     public List<RaftMessage> Wire { get; private set; } = [];
 
     public RaftState this[string id] => Peers[id];
@@ -49,10 +52,10 @@ internal sealed class RaftGroup
 
     public string Applied(string id) => string.Concat(_applied[id].Where(e => e.Kind == EntryKind.Command).Select(e => Encoding.UTF8.GetString(e.Data)));
 
-    /// <summary>Terms of the stored log, as the figures of the paper draw them.</summary>
+    /// <summary>Returns the terms of the persisted log entries, as in the figures of the Raft paper.</summary>
     public string Terms(string id) => string.Join(" ", _disks[id].Entries.Select(e => e.Term));
 
-    /// <summary>Puts a log and a term on a peer's disk and starts it from there.</summary>
+    /// <summary>Writes a term and a log to a peer's disk and restarts the peer from it.</summary>
     public void Restore(string id, long term, params long[] terms)
     {
         var disk = _disks[id] = new RaftDisk();
@@ -92,7 +95,7 @@ internal sealed class RaftGroup
 
     public void Step(RaftMessage message) => Do(message.To, r => r.Step(Now, message));
 
-    /// <summary>Gives a message to its receiver and returns what that sends back to the sender.</summary>
+    /// <summary>Delivers a message and returns the receiver's response.</summary>
     public T Answer<T>(RaftMessage message)
         where T : RaftMessage
     {
@@ -102,7 +105,9 @@ internal sealed class RaftGroup
         return answer;
     }
 
-    /// <summary>Delivers in order, answers too, until nothing more is on the wire of what is wanted; the rest stays.</summary>
+    /// <summary>
+    /// Delivers matching messages in order, including responses, until none is left. Other messages stay in flight.
+    /// </summary>
     public void Deliver(Func<RaftMessage, bool>? wanted = null)
     {
         for (var i = 0; i < 10_000; i++)
@@ -115,21 +120,21 @@ internal sealed class RaftGroup
             Step(message);
         }
 
-        throw new InvalidOperationException("The wire never comes to rest.");
+        throw new InvalidOperationException("The peers never stop sending messages.");
     }
 
     public void DeliverAmong(string ids) => Deliver(m => ids.Contains(m.From, StringComparison.Ordinal) && ids.Contains(m.To, StringComparison.Ordinal));
 
     public void Lose(Func<RaftMessage, bool>? which = null) => Wire = [.. Wire.Where(m => which is not null && !which(m))];
 
-    /// <summary>Lets time pass to when a peer wants to act, and lets it.</summary>
+    /// <summary>Advances the clock to a peer's next timer and ticks the peer.</summary>
     public void Wake(string id)
     {
         Now = Now > this[id].WakeAt ? Now : this[id].WakeAt;
         Do(id, r => r.Tick(Now));
     }
 
-    /// <summary>Runs the clock for all, with delivery, until a condition holds.</summary>
+    /// <summary>Advances the clock, ticks the peers and delivers their messages until a condition holds.</summary>
     public void RunUntil(Func<bool> holds, string? among = null)
     {
         for (var i = 0; i < 2_000 && !holds(); i++)
@@ -141,7 +146,7 @@ internal sealed class RaftGroup
             Lose();
         }
 
-        Assert.True(holds(), "not within 10 s");
+        Assert.True(holds(), "the condition was not met within 10 s of simulated time");
     }
 
     public void RunWithin(double milliseconds, Func<bool> holds, string? among = null)
@@ -151,7 +156,7 @@ internal sealed class RaftGroup
         Assert.True(Now - from < TimeSpan.FromMilliseconds(milliseconds), $"{Now - from}");
     }
 
-    /// <summary>Makes a peer a candidate; its requests for votes stay on the wire.</summary>
+    /// <summary>Makes a peer a candidate. Its vote requests stay in flight.</summary>
     public void WinPreVote(string id)
     {
         Stand(id);
@@ -159,7 +164,7 @@ internal sealed class RaftGroup
         Deliver(m => m is PreVoteRequest or PreVoteAnswer);
     }
 
-    /// <summary>Makes a peer the elected leader, with all of <paramref name="among"/> in reach.</summary>
+    /// <summary>Elects a peer, with only the peers in <paramref name="among"/> reachable (default: all).</summary>
     public long Elect(string id, string? among = null)
     {
         among ??= string.Concat(_ids);
@@ -169,7 +174,9 @@ internal sealed class RaftGroup
         return this[id].Term;
     }
 
-    /// <summary>A leased round that all in reach answer; false when the leader is none.</summary>
+    /// <summary>
+    /// Sends a heartbeat with a lease to the reachable peers. Returns whether a majority confirmed it.
+    /// </summary>
     public bool Beat(string id, string? among = null)
     {
         var round = Do(id, r => r.Beat(Now, r.Term, Lease));

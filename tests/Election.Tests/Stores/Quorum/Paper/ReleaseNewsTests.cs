@@ -2,16 +2,18 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
-/// <summary>That a seat was given back is news which connections may lose: who has not heard it waits for a lease that is over.</summary>
+/// <summary>
+/// Release notifications can be lost. A peer that misses one would wait for a lease that has already been released.
+/// </summary>
 public sealed class ReleaseNewsTests
 {
     private static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
 
     private readonly RaftGroup _group = new();
 
-    // Messages of the leader that gave back, overtaken by its release, promise nothing any more.
+    // A heartbeat that is reordered after the release must not create a new promise.
     [Fact]
-    public void A_heartbeat_that_comes_after_the_release_of_its_term_promises_nothing()
+    public void A_heartbeat_that_arrives_after_the_release_of_its_term_promises_nothing()
     {
         var beat = new Append("a", "b", 1, 0, 0, [], 0, 1, RaftGroup.Lease, []);
         _group.Step(beat);
@@ -22,7 +24,7 @@ public sealed class ReleaseNewsTests
         Assert.Single(_group.Events<SeatVacated>("b"));
     }
 
-    // Said once it was lost with a connection, and all waited for the end of a lease that its leader had given back. Who stands knows better.
+    // If the notification is lost, the voters would wait for the released lease to expire, so the candidate repeats it.
     [Fact]
     public void A_release_that_was_not_heard_is_said_by_who_stands()
     {
@@ -38,7 +40,7 @@ public sealed class ReleaseNewsTests
         Assert.True(_group.Now - freeAt < TimeSpan.FromMilliseconds(50), $"{_group.Now - freeAt}");
     }
 
-    // A late answer of another campaign took b into a higher term while it was bound: it is freed like anybody else.
+    // A late response to another campaign raises b's term while it is bound. The release must still free it.
     [Fact]
     public void A_release_of_a_term_below_the_own_wakes_who_was_bound_to_it()
     {
@@ -52,7 +54,7 @@ public sealed class ReleaseNewsTests
         Assert.Equal(1, _group.Events<SeatVacated>("b").Single().Term);
     }
 
-    // The only one that waits was told to campaign, and did not hear it.
+    // The TimeoutNow message to the only waiting peer is lost.
     [Fact]
     public void A_release_that_was_not_heard_is_said_again_until_somebody_leads()
     {
@@ -62,7 +64,7 @@ public sealed class ReleaseNewsTests
         Assert.Equal(TimeSpan.MaxValue, _group["a"].WakeAt);
     }
 
-    // Whoever gave it back is restarted before anybody heard of it: what it has in its log it can say.
+    // The releasing peer restarts before any other peer has received the release.
     [Fact]
     public void A_restarted_peer_knows_what_was_given_back_by_its_log()
     {
@@ -74,7 +76,7 @@ public sealed class ReleaseNewsTests
         _group.RunWithin(100, () => _group["a"].Leads);
     }
 
-    // Its connection was down for longer than the first repeats take. Bound as it is, it asks nobody.
+    // Peer b is disconnected during the first resends. While it is bound by its promise, it sends no requests itself.
     [Fact]
     public void A_release_is_said_until_a_connection_is_back()
     {
@@ -86,7 +88,7 @@ public sealed class ReleaseNewsTests
     }
 
     [Fact]
-    public void A_release_is_not_said_for_ever_where_nobody_stands()
+    public void A_release_is_resent_only_for_a_limited_time_if_no_peer_campaigns()
     {
         Elect("a", LongLease);
         _group.Do("a", r => r.Transfer(_group.Now, r.Term));
@@ -104,7 +106,7 @@ public sealed class ReleaseNewsTests
         Assert.Single(_group.Events<SeatVacated>("b"));
     }
 
-    // A deposed leader's late messages say nothing about the lease of its successor.
+    // Late messages from a deposed leader must not affect its successor's lease.
     [Fact]
     public void A_late_release_does_not_end_a_later_lease()
     {
@@ -112,12 +114,12 @@ public sealed class ReleaseNewsTests
         _group.Step(new SeatReleased("a", "b", 1));
         _group.Step(new TimeoutNow("a", "b", 1));
         Assert.False(_group.Answer<VoteAnswer>(new VoteRequest("a", "b", 3, 9, 9, -1)).Granted);
-        // Nor does a campaign that the leader before it asked for.
+        // Neither must a campaign that the previous leader initiated.
         Assert.False(_group.Answer<VoteAnswer>(new VoteRequest("a", "b", 2, 9, 9, 1)).Granted);
         Assert.Equal("c", _group["b"].Leader);
     }
 
-    /// <summary>a gives the seat back while b waits, and the news is lost.</summary>
+    /// <summary>Makes peer a release the lease while b is waiting, and drops the notifications.</summary>
     private void ReleaseUnheard()
     {
         Elect("a", LongLease);

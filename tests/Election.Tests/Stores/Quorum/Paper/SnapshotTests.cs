@@ -8,7 +8,7 @@ public sealed class SnapshotTests
     private readonly RaftGroup _group = new();
 
     [Fact]
-    public void A_follower_that_needs_what_the_leader_no_longer_has_gets_the_snapshot()
+    public void A_follower_that_needs_compacted_entries_receives_the_snapshot()
     {
         LeaveBehind("c");
         _group.RunUntil(() => _group["c"].Commit == _group["a"].Commit && Beats());
@@ -18,7 +18,7 @@ public sealed class SnapshotTests
         bool Beats() => _group.Beat("a");
     }
 
-    // A majority of leader and one follower that needs a snapshot: the leader must not lose its lease over that.
+    // The leader must not lose its lease when its majority depends on a follower that needs a snapshot.
     [Fact]
     public void A_follower_that_waits_for_a_snapshot_confirms_leases()
     {
@@ -30,9 +30,9 @@ public sealed class SnapshotTests
 
     // Figure 13, steps 6 and 7.
     [Theory]
-    [InlineData(3, 2, "3 3", "it continues the snapshot and stays")]
-    [InlineData(3, 9, "", "it does not, and goes")]
-    public void Entries_behind_a_snapshot_stay_only_if_they_continue_it(long index, long term, string left, string why)
+    [InlineData(3, 2, "3 3", "entries that match the snapshot are kept")]
+    [InlineData(3, 9, "", "entries that conflict with the snapshot are discarded")]
+    public void Entries_after_a_snapshot_are_kept_only_if_the_log_matches_it(long index, long term, string left, string why)
     {
         _group.Restore("b", 9, 1, 2, 2, 3, 3);
         _group.Step(new InstallSnapshot("a", "b", 9, new Snapshot(index, term, ["a", "b", "c"], RaftGroup.Bytes("s"))));
@@ -43,23 +43,23 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void An_older_snapshot_and_appends_from_before_it_change_nothing()
+    public void An_older_snapshot_and_entries_covered_by_the_snapshot_are_ignored()
     {
         _group.Step(new InstallSnapshot("a", "b", 5, new Snapshot(10, 4, ["a", "b", "c"], [])));
         _group.Step(new InstallSnapshot("a", "b", 5, new Snapshot(7, 4, ["a", "b", "c"], [])));
         Assert.Equal(10, _group["b"].Commit);
-        // Its previous entry is behind the snapshot, its last one is not.
+        // This request starts inside the snapshot and ends after it.
         var append = new Append("a", "b", 5, 8, 4, [.. Enumerable.Range(9, 4).Select(i => new LogEntry(i, i < 11 ? 4 : 5, EntryKind.Command, []))], 11, 0, TimeSpan.Zero, []);
         var answer = _group.Answer<AppendAnswer>(append);
         Assert.Equal((true, 12L), (answer.Matched, answer.Match));
         Assert.Equal((12L, 11L), (_group["b"].LastIndex, _group["b"].Commit));
         Assert.Equal("5 5", _group.Terms("b"));
-        // One that ends before it is answered with what is known to be committed.
+        // A request that ends inside the snapshot is acknowledged with the commit index.
         Assert.Equal(11, _group.Answer<AppendAnswer>(append with { PrevIndex = 2, PrevTerm = 1, Entries = [] }).Match);
     }
 
     [Fact]
-    public void A_snapshot_keeps_who_is_eligible()
+    public void A_snapshot_preserves_the_voter_configuration()
     {
         var group = new RaftGroup("abc", "a");
         var term = group.Elect("a");
@@ -71,9 +71,9 @@ public sealed class SnapshotTests
         Assert.Throws<ArgumentOutOfRangeException>(() => group["a"].Compact(group["a"].LastIndex + 1, []));
     }
 
-    // A crash between the leader's snapshot and the removal of entries that it does not continue.
+    // Simulates a crash after persisting the leader's snapshot but before removing the conflicting entries.
     [Fact]
-    public void Stored_entries_that_do_not_continue_the_snapshot_are_dropped_at_the_start()
+    public void Persisted_entries_that_conflict_with_the_snapshot_are_dropped_at_startup()
     {
         var disk = _group.Disk("b");
         disk.Store(new Ready { CutFrom = 1, Entries = [.. Enumerable.Range(1, 6).Select(i => new LogEntry(i, 1, EntryKind.Command, []))] });

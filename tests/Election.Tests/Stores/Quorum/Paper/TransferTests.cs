@@ -2,14 +2,14 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
-/// <summary>Giving the seat back: thesis, section 3.10, and what it does to leases.</summary>
+/// <summary>Leadership transfer (Raft thesis, section 3.10) and its effect on leases.</summary>
 public sealed class TransferTests
 {
     private readonly RaftGroup _group = new();
 
-    // Thesis 3.10: the target is brought up to date, told to campaign, and elected in spite of the lease (4.2.3).
+    // Thesis 3.10: the target is brought up to date, sent TimeoutNow, and elected despite the lease (4.2.3).
     [Fact]
-    public void The_best_that_waits_is_elected_at_once()
+    public void A_transfer_elects_the_best_waiting_peer_immediately()
     {
         _group.Elect("a");
         _group.Stand("b", 1);
@@ -26,7 +26,7 @@ public sealed class TransferTests
     }
 
     [Fact]
-    public void Who_gave_the_seat_back_can_neither_renew_nor_write_nor_give_it_back_twice()
+    public void A_releasing_leader_cannot_renew_write_or_release_again()
     {
         var term = _group.Elect("a");
         _group.Stand("b");
@@ -39,14 +39,13 @@ public sealed class TransferTests
         _group.Deliver();
         Assert.DoesNotContain(_group.Events<RoundConfirmed>("a"), e => e.Round == underWay);
         Assert.True(_group["b"].Leads);
-        // Of a later term of its own it is not the giver.
+        // Releasing the old term must not affect the new leader's term.
         Assert.False(_group.Do("b", r => r.Transfer(_group.Now, term)));
         Assert.True(_group["b"].Leads);
     }
 
-    // Nobody waits: no lease is left to wait for.
     [Fact]
-    public void A_seat_that_nobody_waits_for_is_free_at_once()
+    public void A_released_lease_is_free_immediately_if_no_peer_is_waiting()
     {
         var term = _group.Elect("a");
         _group.Do("a", r => r.Transfer(_group.Now, term));
@@ -57,9 +56,9 @@ public sealed class TransferTests
         Assert.True(_group.Now - freeAt < TimeSpan.FromMilliseconds(250));
     }
 
-    // The one that was told to campaign is dead: the next goes on a slot later, without waiting for the lease.
+    // The transfer target has failed, so the next peer campaigns one slot later without waiting for the lease.
     [Fact]
-    public void A_dead_successor_costs_a_slot_and_no_lease()
+    public void A_failed_successor_delays_the_election_by_a_slot_rather_than_a_lease()
     {
         var group = new RaftGroup("abcd");
         var term = group.Elect("a");
@@ -72,9 +71,9 @@ public sealed class TransferTests
         group.RunWithin(400, () => group["c"].Leads, "acd");
     }
 
-    // The best does not answer: after the time for a campaign the best of those that are up to date is taken.
+    // The best peer does not respond, so after the campaign timeout the best up-to-date peer is chosen.
     [Fact]
-    public void A_successor_that_is_not_brought_up_to_date_is_passed_over()
+    public void A_successor_that_cannot_be_brought_up_to_date_is_skipped()
     {
         var term = _group.Elect("a");
         _group.Stand("b", 5);
@@ -90,7 +89,8 @@ public sealed class TransferTests
         Assert.True(_group["c"].Leads);
     }
 
-    // The leader of term 1 told b to campaign; c was elected in 2 meanwhile, and b, which did not hear of it, skips to 9.
+    // The leader of term 1 sent TimeoutNow to b. Meanwhile c was elected in term 2; b is unaware of that and skips to
+    // term 9.
     [Fact]
     public void A_campaign_that_skips_terms_claims_no_lease_of_those_to_be_over()
     {
@@ -105,13 +105,13 @@ public sealed class TransferTests
     }
 
     [Fact]
-    public void Who_does_not_wait_does_not_campaign_when_told()
+    public void A_peer_without_a_candidacy_ignores_TimeoutNow()
     {
         _group.Step(new TimeoutNow("a", "b", 1));
         Assert.Equal((RaftRole.Follower, 1L), (_group["b"].Role, _group["b"].Term));
     }
 
-    // Another candidacy of the same peer: a term of its own, which is what tokens are counted by.
+    // The term is the fencing token, so another candidacy at the same peer needs a new one.
     [Fact]
     public void The_next_candidacy_of_the_same_peer_gets_a_new_term()
     {

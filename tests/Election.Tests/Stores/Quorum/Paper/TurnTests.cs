@@ -2,12 +2,14 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Paper;
 
-/// <summary>Who goes first when the seat is free: no rush, the best before the others, and never nobody.</summary>
+/// <summary>
+/// Campaign order when the lease is free: peers campaign one at a time, best first, and a leader is always elected.
+/// </summary>
 public sealed class TurnTests
 {
-    // Section 5.2 spreads timeouts at random; here rank spreads them, so that the herd is not even asked.
+    // Section 5.2 randomizes election timeouts. Here they are staggered by rank, so the other peers need not campaign.
     [Fact]
-    public void The_best_stands_first_ties_go_to_the_lower_id_and_the_others_stay_quiet()
+    public void Only_the_best_peer_campaigns_and_ties_go_to_the_lower_id()
     {
         var group = new RaftGroup("abcde");
         group.Elect("a");
@@ -20,14 +22,14 @@ public sealed class TurnTests
         string[] order = [.. new[] { "b", "c", "d", "e" }.OrderBy(i => group[i].WakeAt)];
         Assert.Equal(["c", "d", "b", "e"], order);
         Assert.True(group["d"].WakeAt - group["c"].WakeAt > TimeSpan.Zero);
-        // The leader is gone: c alone campaigns.
+        // The leader has failed, and only c campaigns.
         group.RunUntil(() => group["c"].Leads, "bcde");
         Assert.All(["b", "d", "e"], i => Assert.Equal(RaftRole.Follower, group[i].Role));
         Assert.Equal(2, group["c"].Term);
     }
 
     [Fact]
-    public void New_peers_that_know_nothing_of_each_other_go_by_id()
+    public void New_peers_that_know_nothing_of_each_other_campaign_in_id_order()
     {
         var group = new RaftGroup();
         foreach (var id in new[] { "c", "b", "a" })
@@ -38,7 +40,7 @@ public sealed class TurnTests
     }
 
     [Fact]
-    public void A_best_one_that_is_dead_costs_a_slot()
+    public void A_failed_best_peer_delays_the_election_by_one_slot()
     {
         var group = new RaftGroup("abcd");
         group.Elect("a");
@@ -68,7 +70,8 @@ public sealed class TurnTests
         Assert.True(group["a"].Leads);
     }
 
-    // One near voter refuses at once; the others are far, or their disks are slow. That refusal is no proof that the vote was split.
+    // A nearby voter rejects immediately while the others are distant or have slow disks. One rejection does not prove
+    // a split vote.
     [Fact]
     public void A_refusal_does_not_cut_short_the_time_for_votes_that_are_under_way()
     {
@@ -83,9 +86,9 @@ public sealed class TurnTests
         Assert.Empty(group.Events<MajorityMissing>("a"));
     }
 
-    // In the paper every server stands. Found by a history: the only one that waits has not all that may be committed.
+    // In the paper every server campaigns. Here the only waiting peer may lack committed entries.
     [Fact]
-    public void A_voter_that_has_more_than_all_candidates_brings_the_logs_up_to_date()
+    public void A_voter_with_a_newer_log_than_all_candidates_brings_their_logs_up_to_date()
     {
         var group = new RaftGroup();
         group.Elect("a");
@@ -94,7 +97,7 @@ public sealed class TurnTests
         Assert.Equal("x", group.Applied("a"));
         group.Lose();
         group.Stand("b");
-        // a is dead; c does not wait for the seat, and must not vote for b.
+        // Peer a has failed. Peer c has no candidacy and must not vote for b.
         group.RunUntil(() => group["b"].Leads, "bc");
         Assert.Equal("x", group.Applied("b"));
         Assert.Empty(group.Events<Elected>("c"));

@@ -34,14 +34,14 @@ public sealed class VoteTests
 
     // Figure 2, rule 1: reply false if term < currentTerm.
     [Fact]
-    public void An_old_term_gets_no_vote_and_hears_the_new_one()
+    public void A_vote_request_from_an_old_term_is_rejected_with_the_current_term()
     {
         _group.Restore("a", 5);
         var answer = _group.Answer<VoteAnswer>(new VoteRequest("b", "a", 4, 9, 4, -1));
         Assert.Equal((false, 5L), (answer.Granted, answer.Term));
     }
 
-    // Section 5.4.1: the log with the later last term is more up to date; with equal terms the longer one.
+    // Section 5.4.1: the log with the later last term is more up to date; if the terms are equal, the longer log is.
     [Theory]
     [InlineData(3, 2, true)]
     [InlineData(4, 2, true)]
@@ -57,7 +57,7 @@ public sealed class VoteTests
 
     // Section 5.2: a candidate wins with the votes of a majority for the same term.
     [Fact]
-    public void Votes_of_an_earlier_term_and_twice_the_same_vote_win_nothing()
+    public void Duplicate_votes_and_votes_from_an_earlier_term_do_not_count()
     {
         var group = new RaftGroup("abcde");
         group.WinPreVote("a");
@@ -70,9 +70,9 @@ public sealed class VoteTests
         Assert.Equal(RaftRole.Leader, group["a"].Role);
     }
 
-    // Thesis 9.6: a pre-vote changes nobody's term, so that a peer that was cut off disturbs nobody when it is back.
+    // Thesis 9.6: Pre-Vote changes no terms, so a partitioned peer does not disrupt the cluster when it rejoins.
     [Fact]
-    public void A_peer_that_is_cut_off_does_not_raise_its_term()
+    public void A_partitioned_peer_does_not_increase_its_term()
     {
         _group.Elect("a");
         _group.Stand("c");
@@ -91,7 +91,7 @@ public sealed class VoteTests
         Assert.NotEmpty(_group.Events<MajorityBack>("c"));
     }
 
-    // Thesis 9.6: a grant is for the campaign that asked; the answer to an earlier one for the same term may be outdated.
+    // Thesis 9.6: a grant applies only to the campaign that requested it; one for an earlier campaign may be outdated.
     [Fact]
     public void A_late_answer_to_an_earlier_campaign_for_the_same_term_does_not_count()
     {
@@ -107,7 +107,7 @@ public sealed class VoteTests
 
     // Figure 2, rules for all servers: a higher term converts to follower.
     [Fact]
-    public void A_higher_term_ends_a_leadership_and_a_candidacy()
+    public void A_higher_term_deposes_a_leader_and_a_current_leader_ends_a_candidacy()
     {
         var term = _group.Elect("a");
         _group.Step(new AppendAnswer("b", "a", term + 1, false, 0, 0, 0, 0));
@@ -121,7 +121,7 @@ public sealed class VoteTests
     }
 
     [Fact]
-    public void Who_is_withdrawn_takes_no_late_votes()
+    public void A_withdrawn_candidate_ignores_late_votes()
     {
         _group.WinPreVote("a");
         _group.Do("a", r => r.Withdraw(_group.Now));

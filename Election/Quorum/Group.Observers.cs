@@ -3,7 +3,7 @@ using AspireElection.Stores.Quorum.Replicated;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <content>Who holds the seat and until when, as observers are told.</content>
+/// <content>Tracks the lease holder and expiry, and publishes them to observers.</content>
 internal sealed partial class Group
 {
     private long _leaseTerm;
@@ -15,7 +15,7 @@ internal sealed partial class Group
     public Task<SeatView> SeatAsync(CancellationToken cancellationToken) =>
         CallAsync<SeatView>(answer => answer.TrySetResult(Newest), cancellationToken);
 
-    /// <summary>Changes of the seat from now on, the first given.</summary>
+    /// <summary>Subscribes to future changes of the lease.</summary>
     public Subscription<Sighting> Subscribe() => _observers.Subscribe();
 
     private SeatView Seat => new(
@@ -25,8 +25,8 @@ internal sealed partial class Group
         _state.Released || (_vacated > 0 && _vacated >= _state.Term));
 
     /// <summary>
-    /// With what is in the log and not yet known to be committed: who was granted the seat is known to a majority, but that
-    /// it is a majority, those may hear later than whoever asks.
+    /// The lease including log entries not yet known to be committed. A majority stores each grant, but followers may
+    /// learn of the commit only after a caller has queried them.
     /// </summary>
     private SeatView Newest
     {
@@ -57,7 +57,7 @@ internal sealed partial class Group
 
     private void Vacated(long term) => _vacated = Math.Max(_vacated, term);
 
-    /// <summary>After a start this peer has forgotten until when a leader may be trusted in.</summary>
+    /// <summary>Clears the lease expiry, which a peer does not retain across a restart.</summary>
     private void ForgetSeat()
     {
         _leaseTerm = 0;

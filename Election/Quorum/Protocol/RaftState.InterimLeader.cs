@@ -1,0 +1,27 @@
+namespace AspireElection.Stores.Quorum.Protocol;
+
+/// <content>Interim leaders. In the Raft paper every server campaigns; here only peers with a waiting candidacy do. If
+/// none of them has an up-to-date log, no election could succeed. A voter with a more complete log therefore wins one
+/// term without holding the lease, brings the other logs up to date, and transfers leadership immediately.</content>
+internal sealed partial class RaftState
+{
+    private bool _standsForOthers;
+
+    /// <summary>The bid of an interim leader. Its lease duration bounds the length of the interim term.</summary>
+    private Bid ForOthers => new(int.MinValue, _settings.CampaignTimeout * 4, []);
+
+    /// <summary>Schedules an interim campaign after this peer rejected a candidate because its log is behind.</summary>
+    private void StandForOthers(TimeSpan now)
+    {
+        if (_bid is not null || _standsForOthers || !IsEligible)
+            return;
+        _standsForOthers = true;
+        PlanCampaign(now);
+    }
+
+    /// <summary>
+    /// Ranks an interim campaign at random behind the best candidate: a waiting candidate may still be able to win, and
+    /// several peers may campaign as interim leader.
+    /// </summary>
+    private int RankForOthers() => _standsForOthers ? 1 + _random.Next(Eligible.Count) : 0;
+}
