@@ -2,38 +2,45 @@ using k8s;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Where Kubernetes is, who asks, and in which namespace the Leases are.</summary>
+/// <summary>The address and credentials of a Kubernetes API server, and the namespace of the Leases.</summary>
 public sealed class KubernetesOptions
 {
-    private const string HowTo = "run in a pod with a service account, or name a kubeconfig (KUBECONFIG, or ~/.kube/config)";
+    private const string HowTo = "run in a pod with a service account, or provide a kubeconfig (KUBECONFIG, or ~/.kube/config)";
 
     internal KubernetesOptions(KubernetesClientConfiguration configuration, string? space = null)
     {
         Configuration = configuration;
-        // Over HTTP/2 all requests and watches share one connection: one that a firewall forgot would hang them all for minutes.
+        // With HTTP/2, all requests and watches share one connection. If a firewall silently dropped it, they would all
+        // hang for minutes.
         configuration.DisableHttp2 = true;
         configuration.FirstMessageHandlerSetup = static handler =>
         {
             var sockets = (SocketsHttpHandler)handler;
             sockets.ConnectTimeout = RequestBound.Longest;
-            // The election has spans of its own; each renewal would be a trace, and a watch one of minutes.
+            // The election creates its own spans. HTTP tracing would add a trace for every renewal, and one that lasts
+            // minutes for every watch.
             sockets.ActivityHeadersPropagator = null;
         };
         Namespace = space is { Length: > 0 } ? space : configuration.Namespace?.Trim() is { Length: > 0 } found ? found : "default";
     }
 
-    /// <summary>Namespace of the Leases.</summary>
+    /// <summary>The namespace of the Leases.</summary>
     public string Namespace { get; }
 
     internal KubernetesClientConfiguration Configuration { get; }
 
-    /// <summary>Reads where it is. In a pod nothing has to be said: its service account says it all, and its token is read again as it changes.</summary>
+    /// <summary>
+    /// Reads the cluster configuration. In a pod, no arguments are needed: the pod's service account is used, and its
+    /// token is reloaded when it is rotated.
+    /// </summary>
     /// <param name="kubeconfig">
-    /// File that says where the cluster is and who asks. Default: the one that <c>KUBECONFIG</c> names, else the service account of this pod,
-    /// else <c>~/.kube/config</c>.
+    /// The path of a kubeconfig file. Defaults to <c>KUBECONFIG</c>, then the service account of this pod, then
+    /// <c>~/.kube/config</c>.
     /// </param>
-    /// <param name="space">Namespace of the Leases. Default: that of the pod, else of the kubeconfig, else <c>default</c>.</param>
-    /// <exception cref="ArgumentException">There are none of these, or they cannot be read.</exception>
+    /// <param name="space">
+    /// The namespace of the Leases. Defaults to that of the pod or of the kubeconfig, then to <c>default</c>.
+    /// </param>
+    /// <exception cref="ArgumentException">No configuration was found, or it cannot be read.</exception>
     public static KubernetesOptions Read(string? kubeconfig = null, string? space = null)
     {
         var named = Environment.GetEnvironmentVariable("KUBECONFIG") ?? "";
@@ -41,7 +48,7 @@ public sealed class KubernetesOptions
         {
             var configuration =
                 kubeconfig is { Length: > 0 } && kubeconfig != named ? KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig)
-                // It may name several files, which belong together.
+                // KUBECONFIG can list several files, which must be merged.
                 : named.Length > 0 ? KubernetesClientConfiguration.BuildDefaultConfig()
                 : KubernetesClientConfiguration.IsInCluster() ? OfPod()
                 : KubernetesClientConfiguration.BuildConfigFromConfigFile();
@@ -49,15 +56,16 @@ public sealed class KubernetesOptions
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            // Files, YAML, certificates and addresses are wrong each in its own way.
-            throw new ArgumentException($"no Kubernetes is known here ({ForeignText.Line(exception.Message)}); {HowTo}", exception);
+            // Invalid files, YAML, certificates and addresses each throw a different exception type.
+            throw new ArgumentException($"no usable Kubernetes configuration was found ({ForeignText.Line(exception.Message)}); {HowTo}", exception);
         }
     }
 
     private static KubernetesClientConfiguration OfPod()
     {
         var configuration = KubernetesClientConfiguration.InClusterConfig();
-        // The client's own reads the file once a minute of the wall clock: set back, that clock would have it use a token that has expired.
+        // The client's default provider reloads the file once a minute by the wall clock, so it would keep using an
+        // expired token if that clock were set back.
         configuration.TokenProvider = new ServiceAccountToken(ServiceAccountToken.OfPod);
         return configuration;
     }

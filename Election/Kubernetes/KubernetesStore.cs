@@ -5,14 +5,23 @@ using k8s;
 namespace AspireElection.Stores.Kubernetes;
 
 /// <summary>
-/// Elections in Kubernetes: the seat is a Lease (<c>coordination.k8s.io/v1</c>) of the election's name. Electors of another make, as that of
-/// client-go, take part in the same Lease.
+/// An election store that uses a Kubernetes Lease (<c>coordination.k8s.io/v1</c>) named after the election. Other
+/// leader election implementations, such as client-go's, can compete for the same Lease.
 /// </summary>
 /// <remarks>
-/// Needs the verbs create, list, watch and patch on leases in its namespace. The next in line follows a resigning leader within milliseconds, a
-/// silent one after its lease. An idle follower sends one request a lease, a leader one for each renewal, and with more than about a hundred
-/// members one more a lease. Requests are bounded by a third of the lease, those without a lease by 5 s. Members and ledger are two more Leases,
-/// <c>NAME.members</c> and <c>NAME.ledger</c>, of up to 256 KiB each: some 500 members.
+/// <para>
+/// Requires the verbs create, list, watch and patch on leases in its namespace. The next candidate takes over within
+/// milliseconds when the leader resigns, and after the lease expires when the leader is unresponsive.
+/// </para>
+/// <para>
+/// An idle follower sends one request per lease duration. A leader sends one per renewal, plus one per lease duration
+/// if there are more than about a hundred members. Requests time out after a third of the lease duration, or after 5
+/// seconds if they do not involve a lease.
+/// </para>
+/// <para>
+/// The members and the ledger are stored in two more Leases, <c>NAME.members</c> and <c>NAME.ledger</c>. Each holds up
+/// to 256 KiB, which is enough for about 500 members.
+/// </para>
 /// </remarks>
 public sealed class KubernetesStore : IElectionStore, IStoreClock
 {
@@ -25,18 +34,24 @@ public sealed class KubernetesStore : IElectionStore, IStoreClock
     private readonly Permissions _permissions;
     private volatile bool _disposed;
 
-    /// <summary>Elections in Kubernetes; nothing is asked of it before the first call.</summary>
-    /// <param name="options">Where it is; default: <see cref="KubernetesOptions.Read"/>.</param>
-    /// <exception cref="ArgumentException">Where none are given: no Kubernetes is known here.</exception>
+    /// <summary>Creates a Kubernetes store. No request is sent until the store is first used.</summary>
+    /// <param name="options">The cluster and namespace. Defaults to <see cref="KubernetesOptions.Read"/>.</param>
+    /// <exception cref="ArgumentException">
+    /// No options were passed, and no usable Kubernetes configuration was found.
+    /// </exception>
     public KubernetesStore(KubernetesOptions? options = null)
         : this(options ?? KubernetesOptions.Read(), BootClock.Instance)
     {
     }
 
-    /// <summary>Elections in Kubernetes with a client that the application has; whoever made it disposes it after this store.</summary>
-    /// <param name="client">Asks the API server.</param>
+    /// <summary>
+    /// Creates a Kubernetes store that uses an existing client. The caller must dispose the client after the store.
+    /// </summary>
+    /// <param name="client">The API server client.</param>
     /// <param name="space">The namespace of the Leases.</param>
-    /// <param name="clock">Must go on while the host is suspended; default: the system's boot clock.</param>
+    /// <param name="clock">
+    /// A clock that keeps running while the host is suspended. Defaults to the system's boot clock.
+    /// </param>
     public KubernetesStore(IKubernetes client, string space, TimeProvider? clock = null)
         : this(client, space, clock ?? BootClock.Instance, ownsClient: false)
     {
@@ -65,7 +80,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreClock
 
     /// <inheritdoc/>
     public string Promise =>
-        "one leader at a time while nobody deletes or rewrites its Lease by hand; stale writes are refused in any case";
+        "one leader at a time unless the Lease is manually deleted or edited; stale writes are always rejected";
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -156,7 +171,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreClock
         return (await Of(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
     }
 
-    /// <summary>Closes the connections to the server; seats that are still held end with their leases.</summary>
+    /// <summary>Closes the connections to the server. Leases that are still held are left to expire.</summary>
     public ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();

@@ -1,13 +1,14 @@
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>The seat of one election: how it is taken, kept and handed over.</summary>
+/// <summary>Acquires, renews and releases the leader Lease of one election.</summary>
 /// <remarks>
-/// A Lease is written only as it was seen, so of two that want it one is refused. Its end is counted by each waiter on its own clock from
-/// when it first saw a version, which is after its holder sent it: so the holder's trust is over before.
+/// Every write is conditional on the version that was read, so only one of two competing candidates succeeds. Each
+/// waiter measures expiry on its own clock from when it first saw a version. That is later than the holder sent the
+/// version, so the holder's trust window ends first.
 /// </remarks>
 internal sealed class LeaseSeat(LeaseApi api, string election, SeatCache cache, MembersLease members, WaitingLine line)
 {
-    /// <summary>Each round that fails was overtaken by a write of somebody else.</summary>
+    /// <summary>An attempt fails only if it conflicts with another node's write.</summary>
     private const int MostRounds = 10;
 
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
@@ -20,14 +21,19 @@ internal sealed class LeaseSeat(LeaseApi api, string election, SeatCache cache, 
             ? RenewAnswer.Renewed
             : RenewAnswer.Lost;
 
-    /// <summary>The hand-over: the Lease says that it was given back, and names the best waiter.</summary>
+    /// <summary>
+    /// Hands over leadership: marks the Lease as released and reserves it for the best waiting candidate.
+    /// </summary>
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => await RewriteAsync(
         term,
         RequestBound.Longest,
         async r => r with { Released = true, Successor = await line.NextAsync(term.Candidate, RequestBound.Of(r.Lease), cancellationToken) },
         cancellationToken);
 
-    /// <summary>Who leaves in its turn names the next, who would else wait until that turn is over: replicas are often stopped one after another.</summary>
+    /// <summary>
+    /// Passes the reservation of a departing candidate to the next one, which would otherwise wait for it to expire.
+    /// This is common, because replicas are often stopped one after another.
+    /// </summary>
     public async ValueTask PassOnAsync(CandidateId leaving, TimeSpan bound)
     {
         try
@@ -37,11 +43,13 @@ internal sealed class LeaseSeat(LeaseApi api, string election, SeatCache cache, 
         }
         catch (StoreUnavailableException)
         {
-            // Its turn ends by itself.
+            // The reservation expires on its own.
         }
     }
 
-    /// <returns>Null when somebody else was faster, or the leader lives; the seat has been looked at then.</returns>
+    /// <returns>
+    /// Null if another candidate was faster or the leader is still alive. The cache is refreshed in that case.
+    /// </returns>
     public async ValueTask<Grant?> TakeAsync(SeatView seat, Candidacy candidacy, TimeSpan bound, CancellationToken cancellationToken)
     {
         var (anchor, now) = (api.Clock.GetTimestamp(), api.Time.Now);
@@ -66,7 +74,9 @@ internal sealed class LeaseSeat(LeaseApi api, string election, SeatCache cache, 
         return new Grant(term, anchor) { GivenBack = seat.Lease is null || seat.Leader?.Incarnation == candidacy.Id.Incarnation ? null : seat.IsReleased };
     }
 
-    /// <summary>Who was granted the seat as it left does not keep it from the others.</summary>
+    /// <summary>
+    /// Releases a lease that was granted after the campaign was canceled, so that others can acquire it.
+    /// </summary>
     private async Task GiveBackAsync(Task<SeatView?> taking, Term term)
     {
         try
@@ -76,12 +86,12 @@ internal sealed class LeaseSeat(LeaseApi api, string election, SeatCache cache, 
         }
         catch (StoreUnavailableException)
         {
-            // Its lease ends the term.
+            // The term ends when its lease expires.
         }
     }
 
-    /// <summary>Writes the record of a term that holds the seat anew.</summary>
-    /// <returns>False when it does not hold it.</returns>
+    /// <summary>Updates the record of a term that holds the lease.</summary>
+    /// <returns>False if the term does not hold the lease.</returns>
     private async ValueTask<bool> RewriteAsync(Term term, TimeSpan bound, Func<TermRecord, ValueTask<TermRecord>> change, CancellationToken cancellationToken)
     {
         TermRecord? changed = null;
@@ -95,12 +105,12 @@ internal sealed class LeaseSeat(LeaseApi api, string election, SeatCache cache, 
                     return true;
             }
 
-            // What was seen may be old, here or at the server.
+            // The cached version may be stale, either here or in the API server's cache.
             seat = await cache.LookAsync(bound, cancellationToken);
             if (!seat.IsHeldUnder(term))
                 return false;
         }
 
-        throw new StoreUnavailableException($"kubernetes: the Lease of election '{election}' was written by others {MostRounds} times at once; look who else writes there");
+        throw new StoreUnavailableException($"kubernetes: a write to the Lease of election '{election}' conflicted {MostRounds} times in a row; check what else writes to it");
     }
 }

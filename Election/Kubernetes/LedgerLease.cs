@@ -4,27 +4,32 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Everything that was written under an election, and the newest term that wrote.</summary>
+/// <summary>The stored form of an election's ledger: its contents and the latest term that wrote to it.</summary>
 internal sealed record LedgerText(int Version, long Token, CandidateId Holder, LedgerDocument Document)
 {
     public const int Known = 1;
 
-    /// <summary>Whether a term may not write any more: a newer one has, or an equal one of another holder.</summary>
+    /// <summary>
+    /// Whether a term is stale: a higher token has written, or the same token with a different holder.
+    /// </summary>
     public bool Refuses(Term term) => Token > term.Token || (Token == term.Token && Holder != term.Candidate);
 }
 
-/// <summary>What leaders write down: one compressed annotation of a Lease that nobody holds, replaced as a whole while it is as it was read.</summary>
+/// <summary>
+/// Stores the ledger as one compressed annotation on a Lease that has no holder. Every write replaces the whole
+/// annotation, on condition that it has not changed since it was read.
+/// </summary>
 internal sealed class LedgerLease(LeaseApi api, string election)
 {
     private const string Annotation = "aspire-election/ledger";
 
-    /// <summary>Kubernetes takes 262,144 bytes of annotations with their names.</summary>
+    /// <summary>Kubernetes allows 262,144 bytes of annotations, including their names.</summary>
     private const int Longest = 260_000;
 
-    /// <summary>Somebody else may have written what grows without end.</summary>
+    /// <summary>Guards against a decompression bomb written by another client.</summary>
     private const int MostUnpacked = 16 * 1024 * 1024;
 
-    /// <summary>Each round that fails was overtaken by a write of somebody else.</summary>
+    /// <summary>An attempt fails only if it conflicts with another node's write.</summary>
     private const int MostRounds = 100;
 
     private readonly string _name = LeaseNames.Ledger(election);
@@ -35,7 +40,7 @@ internal sealed class LedgerLease(LeaseApi api, string election)
 
     public async ValueTask WriteAsync(Term term, Action<LedgerDocument> change, bool repeatable, CancellationToken cancellationToken)
     {
-        // Those of one process one after another: they would only overtake each other.
+        // Writes from this process are serialized, because they would only conflict with each other.
         await _turn.WaitAsync(cancellationToken);
         try
         {
@@ -58,7 +63,7 @@ internal sealed class LedgerLease(LeaseApi api, string election)
         }
         catch
         {
-            // It may have been written, or be another's by now.
+            // The cached Lease may be stale: this write may have been applied, or another term may have written.
             _newest = null;
             throw;
         }
@@ -68,7 +73,7 @@ internal sealed class LedgerLease(LeaseApi api, string election)
         }
 
         throw new StoreUnavailableException(
-            $"kubernetes: a write under election '{term.Election}' was overtaken {MostRounds} times; look who else writes there");
+            $"kubernetes: a write to the ledger of election '{term.Election}' conflicted {MostRounds} times; check what else writes to it");
     }
 
     private ValueTask<V1Lease?> ReplaceAsync(V1Lease? before, LedgerText ledger, bool repeatable, CancellationToken cancellationToken)
@@ -90,7 +95,7 @@ internal sealed class LedgerLease(LeaseApi api, string election)
         var text = Convert.ToBase64String(packed.GetBuffer(), 0, (int)packed.Length);
         return text.Length <= Longest
             ? text
-            : throw new ArgumentException($"The ledger of an election may have {Longest:N0} characters in Kubernetes when it is compressed, and would have {text.Length:N0}; keep less in it.");
+            : throw new ArgumentException($"In Kubernetes, the compressed ledger of an election is limited to {Longest:N0} characters, but this write would make it {text.Length:N0}; store less data in it.");
     }
 
     private static ReadOnlySpan<byte> Unpack(string text)
@@ -104,7 +109,7 @@ internal sealed class LedgerLease(LeaseApi api, string election)
                 return unpacked.AsSpan(0, length);
             length += read;
             if (length == MostUnpacked)
-                throw new InvalidDataException("it is too long");
+                throw new InvalidDataException("it is too large when decompressed");
             if (length == unpacked.Length)
                 Array.Resize(ref unpacked, length * 2);
         }
@@ -118,12 +123,12 @@ internal sealed class LedgerLease(LeaseApi api, string election)
         {
             if (JsonSerializer.Deserialize(Unpack(text), LeaseJson.Default.LedgerText) is { Version: LedgerText.Known } ledger)
                 return ledger;
-            throw new JsonException("a newer version wrote it");
+            throw new JsonException("it was written by a newer version");
         }
         catch (Exception damage) when (damage is JsonException or FormatException or InvalidDataException or InvalidOperationException)
         {
-            // Never taken for an empty ledger: jobs would run a second time.
-            throw new StoreUnavailableException($"kubernetes: the ledger in the Lease {_name} cannot be read ({damage.Message}); delete that Lease to begin anew", damage);
+            // An unreadable ledger must never be treated as empty, because jobs would run a second time.
+            throw new StoreUnavailableException($"kubernetes: the ledger in the Lease {_name} cannot be read ({damage.Message}); delete that Lease to start with an empty ledger", damage);
         }
     }
 }

@@ -5,14 +5,15 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Requests to the server, each bounded in time here: one version of the client has no bound of its own, others send
-/// what they had queued up late.
+/// Sends requests to the server and enforces a timeout on each. The client cannot be relied on for this: one version
+/// has no timeout, and others send queued requests late.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing.")]
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
 internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider clock)
 {
     /// <summary>
-    /// Of requests that can wait. Thousands of elections that begin together would else make each other late, and their repeats would keep it so.
+    /// The concurrency limit for requests that are not urgent. Without it, thousands of elections that start together
+    /// would make each other time out, and their retries would sustain the overload.
     /// </summary>
     private const int MostUnderWay = 256;
 
@@ -35,7 +36,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     public DeadConnectionTimeout? DeadConnectionTimeout { get; } = DeadConnectionTimeout.Of(connection);
 
-    /// <summary>Before the names of all keys and channels.</summary>
+    /// <summary>The prefix of all keys and channels.</summary>
     public string KeyPrefix { get; set; } = "";
 
     public string ChannelPrefix(string election) => RedisKeys.ChannelPrefix(KeyPrefix, election, connection.GetDatabase().Database);
@@ -52,14 +53,14 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         return (server, connection.CopyOptions());
     }
 
-    /// <summary>Runs a script of <c>Seat.lua</c>.</summary>
-    /// <param name="script">Which one.</param>
-    /// <param name="election">On which election.</param>
-    /// <param name="me">On whose behalf; empty when on nobody's.</param>
-    /// <param name="values">Its further arguments.</param>
-    /// <param name="bound">How long to wait for the answer.</param>
-    /// <param name="cancellationToken">Ends the wait, not the request.</param>
-    /// <param name="late">Is given an answer that arrives after the wait ended.</param>
+    /// <summary>Runs a script that is built on <c>Lease.lua</c>.</summary>
+    /// <param name="script">The script.</param>
+    /// <param name="election">The name of the election.</param>
+    /// <param name="me">The candidate that the script acts for, or an empty string.</param>
+    /// <param name="values">The remaining arguments of the script.</param>
+    /// <param name="bound">How long to wait for the response.</param>
+    /// <param name="cancellationToken">Cancels the wait, not the request.</param>
+    /// <param name="late">Receives a response that arrives after the wait has ended.</param>
     public ValueTask<RedisResult> SeatAsync(
         RedisScript script, string election, string me, RedisValue[] values, TimeSpan bound, CancellationToken cancellationToken, Action<RedisResult>? late = null) =>
         AskAsync(db => db.EvaluateAsync(script, RedisKeys.Seat(election), [Prefixes(election, db.Database), me, .. values]), bound, cancellationToken, script.CanWait, late);
@@ -67,7 +68,10 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     public ValueTask<T> AskAsync<T>(Func<RedisTarget, Task<T>> request, CancellationToken cancellationToken) =>
         AskAsync(request, RequestBound.Longest, cancellationToken);
 
-    /// <summary>Subscribes; returns when messages are being heard, or when the client will see to it on its next connection.</summary>
+    /// <summary>
+    /// Subscribes to a channel. Completes when the subscription is active, or when the client has registered it for its
+    /// next connection.
+    /// </summary>
     public async ValueTask SubscribeAsync(
         RedisChannel channel, Action<RedisChannel, RedisValue> heard, TimeSpan bound, CancellationToken cancellationToken) =>
         await RunAsync(
@@ -84,7 +88,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
             late: null,
             cancellationToken);
 
-    /// <summary>Unsubscribes, some time: nobody waits for it.</summary>
+    /// <summary>Unsubscribes in the background.</summary>
     public void Unsubscribe(RedisChannel channel, Action<RedisChannel, RedisValue> heard)
     {
         _ = LateAsync(UnsubscribeAsync(), null);
@@ -106,7 +110,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// <summary>Explains why a leader has no dedicated connection.</summary>
     public string LeaderConnectionError(string found) => RedisErrors.OfLeaderConnection(connection, found);
 
-    /// <summary>Known once a server was reached; it stays what it is.</summary>
+    /// <summary>Whether the server is part of a cluster. The result is cached once a server has been reached.</summary>
     private bool IsCluster
     {
         get
@@ -120,7 +124,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         }
     }
 
-    /// <summary>The channel prefixes in the format that <c>Seat.lua</c> parses.</summary>
+    /// <summary>The channel prefixes in the format that <c>Lease.lua</c> parses.</summary>
     private string Prefixes(string election, int database)
     {
         var routed = IsCluster ? RedisKeys.RoutedPrefix(KeyPrefix, election, database) : "";
@@ -153,7 +157,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         {
             cancellationToken.ThrowIfCancellationRequested();
             unanswered = request();
-            // Even an answer that is there already: who asked may be handing out the client's messages.
+            // Yield even if the response has already arrived, because the calling thread may be dispatching the
+            // client's messages.
             var answer = await unanswered.WaitAsync(bound, clock, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
             unanswered = null;
@@ -179,7 +184,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
                     DeadConnectionTimeout?.Restore(type);
                     late?.Invoke(answer);
                 });
-                // Who has cancelled the wait, as one who hands out the client's messages, must not run what follows.
+                // The continuation must not run on the thread that canceled the wait, which may be dispatching the
+                // client's messages.
                 await Task.Yield();
             }
         }
@@ -195,7 +201,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         catch (Exception exception) when (RedisErrors.IsClientError(exception)
             || exception is OperationCanceledException or StoreUnavailableException)
         {
-            // Nobody waits for it any more: it was not applied, or its effect ends with its lease or its connection.
+            // The caller has stopped waiting. Either the request was not applied, or its effect ends with its lease or
+            // connection.
         }
     }
 }

@@ -8,39 +8,46 @@ using StackExchange.Redis;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Lets an election live in Redis.</summary>
+/// <summary>Extension methods for using Redis as the store of an election.</summary>
 public static class RedisElectionExtensions
 {
-    /// <summary>Elects through Redis.</summary>
-    /// <param name="election">The election.</param>
-    /// <param name="connection">An existing client; default: the host's <see cref="IConnectionMultiplexer"/>, asked for again while its server is away. It stays the caller's.</param>
-    /// <param name="confirmByReplicas">
-    /// How many replicas must have a term and each renewal of it: all that could be promoted. Default 0: none are
-    /// asked. See <see cref="RedisStore(IConnectionMultiplexer, TimeProvider, int)"/>.
+    /// <summary>Uses Redis as the store of the election.</summary>
+    /// <param name="election">The election builder.</param>
+    /// <param name="connection">
+    /// An existing client, which the store does not dispose. Defaults to the host's
+    /// <see cref="IConnectionMultiplexer"/>, whose resolution is retried while the server is unavailable.
     /// </param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="confirmByReplicas"/> is below 0.</exception>
+    /// <param name="confirmByReplicas">
+    /// The number of replicas that must confirm each term and renewal. Count every replica that could be promoted. The
+    /// default, 0, disables confirmation. See <see cref="RedisStore(IConnectionMultiplexer, TimeProvider, int)"/>.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="confirmByReplicas"/> is negative.</exception>
     [OverloadResolutionPriority(1)]
     public static ElectionBuilder UseRedis(
         this ElectionBuilder election, IConnectionMultiplexer? connection = null, int confirmByReplicas = 0)
     {
         ArgumentNullException.ThrowIfNull(election);
-        // Here, where it is written, and not when the store is made.
+        // Validate now, so that the exception points to the caller instead of the later creation of the store.
         ArgumentOutOfRangeException.ThrowIfNegative(confirmByReplicas);
         return connection is null
             ? election.UseRedis(null, "", confirmByReplicas)
             : election.UseStore(_ => new RedisStore(connection, BootClock.Instance, confirmByReplicas));
     }
 
-    /// <summary>Elects through Redis, by the name of a client or of a connection string.</summary>
-    /// <param name="election">The election.</param>
+    /// <summary>Uses Redis as the store of the election, through a keyed client or a named connection string.</summary>
+    /// <param name="election">The election builder.</param>
     /// <param name="name">
-    /// The key under which the host has an <see cref="IConnectionMultiplexer"/>; else the name of a connection string in its configuration
-    /// (<c>ConnectionStrings:name</c>), for which a client is made and ended with the host. Null: the host's client without a key.
+    /// The service key of an <see cref="IConnectionMultiplexer"/>. If there is no such service, it is the name of a
+    /// connection string (<c>ConnectionStrings:name</c>), for which a client is created and then disposed with the
+    /// host. Null selects the host's unkeyed client.
     /// </param>
-    /// <param name="keyPrefix">See <see cref="RedisStore.KeyPrefix"/>.</param>
-    /// <param name="confirmByReplicas">As above.</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="confirmByReplicas"/> is below 0.</exception>
-    /// <exception cref="ArgumentException"><paramref name="keyPrefix"/> cannot be.</exception>
+    /// <param name="keyPrefix">The prefix of all keys and channels. See <see cref="RedisStore.KeyPrefix"/>.</param>
+    /// <param name="confirmByReplicas">
+    /// The number of replicas that must confirm each term and renewal. Count every replica that could be promoted. The
+    /// default, 0, disables confirmation.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="confirmByReplicas"/> is negative.</exception>
+    /// <exception cref="ArgumentException"><paramref name="keyPrefix"/> is invalid.</exception>
     public static ElectionBuilder UseRedis(this ElectionBuilder election, string? name, string keyPrefix = "", int confirmByReplicas = 0)
     {
         ArgumentNullException.ThrowIfNull(election);
@@ -57,7 +64,7 @@ public static class RedisElectionExtensions
             if (name is null)
             {
                 connect = isService.IsService(typeof(IConnectionMultiplexer)) ? services.GetRequiredService<IConnectionMultiplexer> : throw new InvalidOperationException(
-                    $"Election '{election.Election}' finds no {nameof(IConnectionMultiplexer)} in the host: register one, or pass it or the name of a connection string to {nameof(UseRedis)}.");
+                    $"Election '{election.Election}': the host has no {nameof(IConnectionMultiplexer)}; register one, or pass it or the name of a connection string to {nameof(UseRedis)}.");
             }
             else
             {

@@ -8,15 +8,17 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal static class RedisKeys
 {
-    /// <summary>What the scripts of <c>Seat.lua</c> call KEYS.</summary>
+    /// <summary>The KEYS of the scripts that are built on <c>Lease.lua</c>.</summary>
     public static RedisKey[] Seat(string election)
     {
-        // The client joins both halves as it writes: no name is made for a request.
+        // The client concatenates prefix and suffix while it writes the request, so the full names are never allocated.
         RedisKey start = (byte[]?)Key(election, "");
         return [start.Append("seat"), start.Append("term"), start.Append("line"), start.Append("fence"), start.Append("members"), start.Append("ranks")];
     }
 
-    /// <summary>Written before replicas are asked what they have; of no election, and of no value.</summary>
+    /// <summary>
+    /// A dummy key that is written before WAIT. It belongs to no election, and its value is never read.
+    /// </summary>
     public static RedisKey Confirmed => "election:confirmed";
 
     public static RedisKey Fence(string election) => Key(election, "fence");
@@ -30,16 +32,20 @@ internal static class RedisKeys
 
     public static RedisKey Log(string election, string log) => Key(election, "log:" + log);
 
-    /// <summary>Unlike keys, channels are shared by all databases of a server: their names tell which one is meant.</summary>
+    /// <summary>
+    /// Returns the prefix of an election's channels. It includes the database number, because channels, unlike keys,
+    /// are shared by all databases of a server.
+    /// </summary>
     public static string ChannelPrefix(string keyPrefix, string election, int database) => $"{keyPrefix}election:{database}:{election}:";
 
     /// <summary>
-    /// The same in a cluster: a publishing server counts only its own listeners, so they listen where the keys of the election are, which the hash
-    /// tag says. The plain channel is told as well, for nodes of an earlier version.
+    /// Returns the prefix of an election's channels in a cluster. PUBLISH counts only the subscribers on its own
+    /// server, so a hash tag routes subscriptions to the server that has the election's keys. Messages are also
+    /// published on the plain channel, for nodes that run an earlier version.
     /// </summary>
     public static string RoutedPrefix(string keyPrefix, string election, int database) => $"{keyPrefix}election:{database}:{{{election}}}:";
 
-    /// <summary>The channel beside another one in a cluster.</summary>
+    /// <summary>Converts a plain channel to its routed counterpart in a cluster.</summary>
     public static RedisChannel Routed(string keyPrefix, RedisChannel channel)
     {
         var parts = ((string)channel!)[keyPrefix.Length..].Split(':', 4);
@@ -48,11 +54,14 @@ internal static class RedisKeys
 
     public static RedisChannel News(string prefix) => new(prefix + "news", RedisChannel.PatternMode.Literal);
 
-    /// <summary>The channel on which one waiting candidate is told that it is its turn.</summary>
+    /// <summary>The channel that notifies one waiting candidate that the lease is reserved for it.</summary>
     public static RedisChannel Turn(string prefix, CandidateId id) =>
         new(prefix + "turn:" + id, RedisChannel.PatternMode.Literal);
 
-    /// <summary>The channel to which nothing is ever sent: that a leader listens on it says that its connection is open.</summary>
+    /// <summary>
+    /// A channel on which nothing is published. The leader's subscription to it shows that the leader's connection is
+    /// open.
+    /// </summary>
     public static string Leads(string prefix, long token) => string.Create(CultureInfo.InvariantCulture, $"{prefix}leads:{token}");
 
     private static RedisKey Key(string election, string name) => $"election:{{{election}}}:{name}";

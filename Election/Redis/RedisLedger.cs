@@ -2,7 +2,9 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
-/// <summary>What leaders write down: values in one hash, each log in a list; checked and written by one script.</summary>
+/// <summary>
+/// Stores the ledger: values in one hash and each log in a list. One script checks the fence and writes.
+/// </summary>
 internal sealed class RedisLedger(RedisCalls calls)
 {
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(

@@ -5,7 +5,8 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Members, as a hash: <c>node#incarnation</c> to joined, last heartbeat, role, priority, term and address, one to a line.
+/// Stores the members in a hash. Each field is named <c>node#incarnation</c>, and its value has one line each for the
+/// join time, last heartbeat, role, priority, term and address.
 /// </summary>
 internal sealed class RedisMembers(RedisCalls calls)
 {
@@ -13,9 +14,9 @@ internal sealed class RedisMembers(RedisCalls calls)
 
     private readonly ConcurrentDictionary<string, Roster> _rosters = new();
 
-    /// <param name="self">Who is here.</param>
-    /// <param name="stands">Whether it waits for the seat.</param>
-    /// <param name="cancellationToken">Ends the wait for the answer.</param>
+    /// <param name="self">The member that sends the heartbeat.</param>
+    /// <param name="stands">Whether the member is waiting for the lease.</param>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, bool stands, CancellationToken cancellationToken)
     {
         var roster = RosterOf(self.Election);
@@ -38,7 +39,8 @@ internal sealed class RedisMembers(RedisCalls calls)
         {
             if (all)
                 roster.WasAsked();
-            // Thousands of elections have few members each, and then every answer tells all of them.
+            // Free the roster if every response lists all members, because a process can have thousands of small
+            // elections.
             if (roster.IsNeedless)
                 _rosters.TryRemove(KeyValuePair.Create(self.Election, roster));
         }
@@ -82,13 +84,15 @@ internal sealed class RedisMembers(RedisCalls calls)
             Time(0),
             Time(1));
 
-        // Others may write into the store: one date that cannot be must not hide all members.
+        // Other clients can write to the store, and one invalid date must not hide all members.
         DateTimeOffset Time(int field) => DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(Whole(field), 0, LatestTime));
 
         long Whole(int field) =>
             field < fields.Length && long.TryParse(fields[field], CultureInfo.InvariantCulture, out var number) ? number : 0;
     }
 
-    /// <summary>The asker is given its own names again, not copies of them.</summary>
+    /// <summary>
+    /// Parses a candidate ID, reusing the caller's own instance to avoid retaining copies of its strings.
+    /// </summary>
     private static CandidateId IdOf(string name, CandidateId self) => SeatState.Candidate(name) is var id && id == self ? self : id;
 }

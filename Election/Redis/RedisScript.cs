@@ -3,37 +3,37 @@ using System.Text;
 
 namespace AspireElection.Stores.Redis;
 
-/// <summary>A Lua script of this folder, and the hash under which a server keeps it.</summary>
+/// <summary>A Lua script, concatenated from embedded files, and the hash under which the server caches it.</summary>
 internal sealed class RedisScript
 {
     private RedisScript(params string[] files)
     {
         Text = string.Concat(files.Select(Read));
-#pragma warning disable CA5350 // EVALSHA names scripts by SHA-1; nothing is kept secret with it.
+#pragma warning disable CA5350 // EVALSHA identifies scripts by SHA-1; the hash is not used for security.
         Hash = SHA1.HashData(Encoding.UTF8.GetBytes(Text));
 #pragma warning restore CA5350
     }
 
-    public static RedisScript Acquire { get; } = new("Seat", "Garnet", "Acquire");
+    public static RedisScript Acquire { get; } = new("Lease", "Garnet", "Acquire");
 
-    public static RedisScript Renew { get; } = new("Seat", "Renew");
+    public static RedisScript Renew { get; } = new("Lease", "Renew");
 
-    public static RedisScript Release { get; } = new("Seat", "HandOver", "Release");
+    public static RedisScript Release { get; } = new("Lease", "Handover", "Release");
 
-    /// <summary>Where a leader ends with its connection.</summary>
-    public static RedisScript RenewConnected { get; } = new("Seat", "TidyLine", "Renew");
+    /// <summary>The renewal script for a leader whose term ends when its dedicated connection closes.</summary>
+    public static RedisScript RenewConnected { get; } = new("Lease", "PruneQueue", "Renew");
 
-    public static RedisScript Disconnected { get; } = new("Seat", "HandOver", "Disconnected");
+    public static RedisScript Disconnected { get; } = new("Lease", "Handover", "Disconnected");
 
-    public static RedisScript Withdraw { get; } = new("Seat", "HandOver", "Withdraw");
+    public static RedisScript Withdraw { get; } = new("Lease", "Handover", "Withdraw");
 
-    public static RedisScript Look { get; } = new("Seat", "Look") { CanWait = true };
+    public static RedisScript Look { get; } = new("Lease", "ReadState") { CanWait = true };
 
-    public static RedisScript Heartbeat { get; } = new("Seat", "Heartbeat") { CanWait = true };
+    public static RedisScript Heartbeat { get; } = new("Lease", "Heartbeat") { CanWait = true };
 
-    public static RedisScript Leave { get; } = new("Seat", "HandOver", "Leave");
+    public static RedisScript Leave { get; } = new("Lease", "Handover", "Leave");
 
-    public static RedisScript RemoveStale { get; } = new("Seat", "RemoveStale") { CanWait = true };
+    public static RedisScript RemoveStale { get; } = new("Lease", "RemoveStale") { CanWait = true };
 
     public static RedisScript Write { get; } = new("Fence", "Write");
 
@@ -43,7 +43,9 @@ internal sealed class RedisScript
 
     public static RedisScript HoldKey { get; } = new("HoldKey");
 
-    /// <summary>Whether no term depends on it, so that it may queue behind others.</summary>
+    /// <summary>
+    /// Whether the script may be queued behind other requests, because no term depends on its latency.
+    /// </summary>
     public bool CanWait { get; private init; }
 
     public string Text { get; }

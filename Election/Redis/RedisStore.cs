@@ -5,15 +5,20 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Elections in Redis 5 or later: the seat is a key with an end (<c>SET NX PX</c>), every step is one script, and
-/// candidates wait to be told instead of asking.
+/// An election store for Redis 5 or later. The lease is a key with an expiry (<c>SET NX PX</c>), every operation is one
+/// script, and waiting candidates are notified through pub/sub instead of polling.
 /// </summary>
 /// <remarks>
-/// An idle follower sends one request a lease, its heartbeat. A resigning leader hands the seat to the best waiter
-/// within milliseconds; a killed one is followed at most its remaining lease and 50 ms later, and 5 ms more for each
-/// dead waiter beyond the eighth before the first that lives. Requests are bounded by a
-/// third of the lease, those without a lease by 5 s; beyond 256 at once, subscriptions, looks and heartbeats queue for up to 30 s. What holds over a wiped or promoted server stands in
-/// <see cref="Candidacy.KnownTerms"/> and <see cref="FencingToken"/>.
+/// <para>
+/// An idle follower sends one request per lease duration, its heartbeat. A leader that resigns hands over to the best
+/// waiting candidate within milliseconds. A leader that is killed is replaced at most 50 ms after its lease expires,
+/// plus 5 ms for each dead waiter beyond the eighth that is ahead of the first live one.
+/// </para>
+/// <para>
+/// Requests time out after a third of the lease duration, or after 5 s if they do not involve a lease. Beyond 256
+/// concurrent requests, subscriptions, lease reads and heartbeats are queued for up to 30 s. For the guarantees after
+/// data loss or a replica promotion, see <see cref="Candidacy.KnownTerms"/> and <see cref="FencingToken"/>.
+/// </para>
 /// <para>
 /// If the lease duration is below 10 s and the client's <see cref="ConfigurationOptions.AsyncTimeout"/> has its default
 /// value, the store lowers that timeout to half the lease duration (at least 1 s) while the server is unresponsive, so
@@ -32,23 +37,27 @@ public sealed class RedisStore : IElectionStore, IStoreClock
     private readonly HeldTerms<HeldSeat> _held = new();
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisPlaceInLine> _places = new();
 
-    /// <summary>Elections over an existing client, in its default database. It is not disposed with the store.</summary>
+    /// <summary>
+    /// Creates a store in the default database of an existing client. The store does not dispose the client.
+    /// </summary>
     public RedisStore(IConnectionMultiplexer connection)
         : this(connection, BootClock.Instance)
     {
     }
 
-    /// <summary>Elections over an existing client, in its default database.</summary>
-    /// <param name="connection">Many stores may share it; it is not disposed with the store.</param>
-    /// <param name="clock">Must go on while the host is suspended.</param>
+    /// <summary>
+    /// Creates a store in the default database of an existing client, with optional confirmation by replicas.
+    /// </summary>
+    /// <param name="connection">The client. Several stores can share it, and none of them disposes it.</param>
+    /// <param name="clock">A clock that keeps running while the host is suspended.</param>
     /// <param name="confirmByReplicas">
-    /// How many replicas the server has, all those counted that a failover could promote; 0, the default, asks none. A
-    /// term and each renewal of it count only when all of them have it, so that no second leader is elected on a
-    /// promoted one before the trust in the first has ended. While one of them is away nobody leads. Each confirmation
-    /// holds up what else is sent over the connection, at most for a sixth of the lease: give the store one of its own.
-    /// The clocks of the servers must agree within the margin; not for a cluster.
+    /// The number of replicas, counting every one that a failover could promote. The default, 0, disables confirmation.
+    /// Otherwise a term and each renewal take effect only after all replicas have them, so that a promoted replica
+    /// cannot elect a second leader during the first one's trust window. No node leads while a replica is unavailable.
+    /// Each confirmation blocks the connection for up to a sixth of the lease duration, so give the store a dedicated
+    /// client. The servers' clocks must agree within the safety margin. Redis Cluster is not supported.
     /// </param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="confirmByReplicas"/> is below 0.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="confirmByReplicas"/> is negative.</exception>
     public RedisStore(IConnectionMultiplexer connection, TimeProvider clock, int confirmByReplicas = 0)
     {
         ArgumentNullException.ThrowIfNull(connection);
@@ -65,12 +74,15 @@ public sealed class RedisStore : IElectionStore, IStoreClock
         _connection = new ConnectionWatch(connection, Listeners);
     }
 
-    /// <summary>By how many replicas a term and each renewal of it are confirmed; 0 when none are asked.</summary>
+    /// <summary>
+    /// The number of replicas that must confirm each term and renewal; 0 if confirmation is disabled.
+    /// </summary>
     public int ConfirmByReplicas { get; }
 
     /// <summary>
-    /// What the names of all keys and channels begin with, such as <c>shop:</c>; the same on every node, so stop all of them to change it. Default: nothing. Fenced writes
-    /// (<see cref="Fencing.RedisFence"/>) need a database with the same prefix, by <c>WithKeyPrefix</c> of the client.
+    /// The prefix of all keys and channels, such as <c>shop:</c>. Empty by default. It must be the same on every node,
+    /// so stop all nodes before changing it. Fenced writes (<see cref="Fencing.RedisFence"/>) need a database with the
+    /// same prefix, which the client's <c>WithKeyPrefix</c> provides.
     /// </summary>
     public string KeyPrefix
     {
@@ -86,12 +98,12 @@ public sealed class RedisStore : IElectionStore, IStoreClock
     /// <inheritdoc/>
     public string Promise => PromiseOf(ConfirmByReplicas);
 
-    /// <summary>What a store promises whose terms so many replicas confirm.</summary>
+    /// <summary>Describes the guarantee of a store with the given number of confirming replicas.</summary>
     internal static string PromiseOf(int confirmByReplicas) => confirmByReplicas == 0
-        ? "one leader at a time while its server loses no data and no replica without the last write is promoted; "
-            + "stale writes are refused in any case"
-        : $"one leader at a time while its server loses no data, also when one of its {confirmByReplicas} replicas is promoted; "
-            + "stale writes are refused in any case";
+        ? "one leader at a time unless the server loses data or a lagging replica is promoted; "
+            + "stale writes are always rejected"
+        : $"one leader at a time unless the server loses data, even if one of its {confirmByReplicas} replicas is promoted; "
+            + "stale writes are always rejected";
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -123,7 +135,7 @@ public sealed class RedisStore : IElectionStore, IStoreClock
         var connection = _held.Of(term)?.Connection;
         if (connection is { HasClosed: true })
         {
-            // Its successor may lead already.
+            // A successor may already be the leader.
             Forget(term);
             return RenewAnswer.Lost;
         }
@@ -131,7 +143,8 @@ public sealed class RedisStore : IElectionStore, IStoreClock
         var bound = RequestBound.Of(leaseDuration);
         var history = _confirmation is null ? null : await _confirmation.HistoryAsync(bound, cancellationToken);
         RedisValue[] values = [term.Token, SeatState.Milliseconds(leaseDuration)];
-        // A script for each term, so that each is anchored at its own sending; the client writes those that are due together in one go.
+        // Each term has a separate request, so that its trust window starts when that request is sent. The client
+        // batches requests that are due at the same time.
         var answer = await _calls.SeatAsync(
             connection is null ? RedisScript.Renew : RedisScript.RenewConnected, term.Election, term.Candidate.ToString(), values, bound, cancellationToken);
         if ((int)answer == 1)
@@ -217,7 +230,7 @@ public sealed class RedisStore : IElectionStore, IStoreClock
         return _ledger.ReadLogAsync(election, log, cancellationToken);
     }
 
-    /// <summary>Stops listening to the client, which stays open.</summary>
+    /// <summary>Unsubscribes from the client's connection events. The client stays open.</summary>
     public ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();

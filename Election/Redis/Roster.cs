@@ -1,15 +1,15 @@
 namespace AspireElection.Stores.Redis;
 
-/// <summary>
-/// The members of one election as this process knows them. Up to <see cref="Head"/> each heartbeat is answered with all of
-/// them. Where they are more it is answered with the first in rank, the leader and the asker, which is all that decides
-/// anything; the others are as they were when all were last asked for, at most one heartbeat in (members / <see cref="Head"/>)
-/// ago: so each node is sent about twice <see cref="Head"/> rows a heartbeat however many there are.
-/// </summary>
-/// <remarks>Shared by all candidates of the process in the election.</remarks>
+/// <summary>Caches the members of one election for all candidates of this process.</summary>
+/// <remarks>
+/// With up to <see cref="Head"/> members, every heartbeat response lists all of them. With more, it lists only the
+/// highest-ranked members, the leader and the caller, which are the only ones that affect decisions. The rest are
+/// refreshed by requesting the full list once every (members / <see cref="Head"/>) heartbeats. A node therefore
+/// receives about twice <see cref="Head"/> rows per heartbeat on average, regardless of the number of members.
+/// </remarks>
 internal sealed class Roster
 {
-    /// <summary>How many members a heartbeat is answered with.</summary>
+    /// <summary>The number of highest-ranked members in a heartbeat response.</summary>
     public const int Head = 128;
 
     private readonly Lock _gate = new();
@@ -18,7 +18,10 @@ internal sealed class Roster
     private int _saved;
     private bool _asking;
 
-    /// <summary>Whether the heartbeat that is sent now should ask for all; <see cref="WasAsked"/> follows where it does.</summary>
+    /// <summary>
+    /// Returns whether the next heartbeat should request all members. If it does, the caller must call
+    /// <see cref="WasAsked"/> afterward.
+    /// </summary>
     public bool WantsAll()
     {
         lock (_gate)
@@ -31,7 +34,9 @@ internal sealed class Roster
         }
     }
 
-    /// <summary>Whether nobody asks, and the last answer told all members.</summary>
+    /// <summary>
+    /// Whether the cache can be discarded: no refresh is in progress, and all members fit in one response.
+    /// </summary>
     public bool IsNeedless
     {
         get
@@ -41,14 +46,16 @@ internal sealed class Roster
         }
     }
 
-    /// <summary>All were asked for, whether or not the answer came.</summary>
+    /// <summary>Ends a request for all members, whether or not it succeeded.</summary>
     public void WasAsked()
     {
         lock (_gate)
             _asking = false;
     }
 
-    /// <summary>Somebody was taken off the list, perhaps one who is not among the first.</summary>
+    /// <summary>
+    /// Makes the next heartbeat request all members, because one outside the head may have been removed.
+    /// </summary>
     public void IsOld()
     {
         lock (_gate)
@@ -61,23 +68,24 @@ internal sealed class Roster
             _rows.Remove(id);
     }
 
-    /// <summary>A heartbeat was answered with all members.</summary>
+    /// <summary>Applies a heartbeat response that lists all members.</summary>
     public IReadOnlyList<Member> Hear(IReadOnlyList<Member> rows, int count)
     {
         lock (_gate)
             return Keep(rows, count, new Dictionary<CandidateId, Member>(count));
     }
 
-    /// <summary>A heartbeat was answered with some; all members as far as they are known.</summary>
-    /// <param name="rows">The first in rank, in their order, and then others.</param>
-    /// <param name="count">How many members there are.</param>
-    /// <param name="first">How many of the rows are the first in rank.</param>
-    /// <param name="areAll">Whether nobody else has a rank.</param>
+    /// <summary>Applies a partial heartbeat response, and returns all known members.</summary>
+    /// <param name="rows">The highest-ranked members in rank order, followed by other members.</param>
+    /// <param name="count">The total number of members.</param>
+    /// <param name="first">How many of the rows are the highest-ranked members.</param>
+    /// <param name="areAll">Whether the rows include every member that has a rank.</param>
     public IReadOnlyList<Member> HearFirst(IReadOnlyList<Member> rows, int count, int first, bool areAll)
     {
         lock (_gate)
         {
-            // Who ranks among them and is not there has left: a leader would make way for it.
+            // A cached member that ranks within the head but is missing from it has left. Remove it, or a leader might
+            // yield to it.
             var here = rows.Select(r => r.Id).ToHashSet();
             var last = first > 0 ? rows[first - 1] : null;
             foreach (var row in _rows.Values.Where(r => r.Role != Role.Observer && !here.Contains(r.Id)).ToList())
@@ -100,8 +108,8 @@ internal sealed class Roster
     }
 
     /// <summary>
-    /// Answers to several candidates of this process may come in any order; what is older than any answer can be late is
-    /// of a server whose clock was set back.
+    /// Detects a row from a delayed response, since the responses to several candidates of this process can arrive in
+    /// any order. A row that is older than the request timeout instead means that the server's clock was set back.
     /// </summary>
     private static bool IsOvertaken(Member row, Member before) =>
         before.LastHeartbeat > row.LastHeartbeat && before.LastHeartbeat - row.LastHeartbeat < RequestBound.Longest;

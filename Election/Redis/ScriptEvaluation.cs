@@ -14,8 +14,8 @@ internal static class ScriptEvaluation
         }
         catch (RedisServerException exception) when (IsUnknownScript(exception))
         {
-            // A new or restarted server. The text goes by EVAL, because the client's own memory of which server
-            // knows which script may be older than the restart.
+            // The server is new or has restarted. Use EVAL, because the client's record of which server has which
+            // script may predate the restart.
             return await database.ExecuteAsync("EVAL", Arguments(script.Text, keys, values));
         }
     }

@@ -32,7 +32,7 @@ internal static class KubernetesErrors
 
     /// <summary>Describes the result of an access review.</summary>
     public static StoreUnavailableException Denied(Uri server, string space, string[] verbs, string? reason) => new(
-        $"kubernetes {NameOf(server)} does not let this node {string.Join(", ", verbs)} leases " +
+        $"kubernetes {NameOf(server)} does not allow this node to {string.Join(", ", verbs)} leases " +
         $"in namespace '{space}'{(reason is null ? "" : $" ({ForeignText.Line(reason)})")}; {GrantAdvice}");
 
     private static string Describe(Uri server, string space, Exception failure, TimeSpan timeout)
@@ -43,7 +43,7 @@ internal static class KubernetesErrors
             HttpOperationException refusal => DescribeRefusal(space, refusal),
             TimeoutException => string.Create(
                 CultureInfo.InvariantCulture,
-                $"did not answer within {timeout.TotalMilliseconds:0} ms; " +
+                $"did not respond within {timeout.TotalMilliseconds:0} ms; " +
                 $"check whether it is overloaded, stopped or unreachable"),
             HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } =>
                 DescribeHandshake(failure.InnerException, cause),
@@ -71,7 +71,9 @@ internal static class KubernetesErrors
     private static bool IsClientCertificateAlert(string cause) =>
         Has(cause, "alert") && (Has(cause, "certificate") || Has(cause, "unknown ca"));
 
-    /// <summary>.NET exposes the reason for a failed handshake only as an enum name in its message.</summary>
+    /// <summary>
+    /// Describes a failed TLS handshake. .NET exposes the reason only as an enum name in the exception message.
+    /// </summary>
     private static string DescribeHandshake(Exception? handshake, string cause)
     {
         var reason = (handshake as AuthenticationException)?.Message ?? "";

@@ -7,23 +7,26 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Requests for the Leases of one namespace, each bounded in time. A list, a watch, a creation and a patch are all that is asked.</summary>
+/// <summary>Lists, watches, creates and patches the Leases of one namespace. Every request has a timeout.</summary>
 /// <remarks>
-/// A list of one name is a look that also tells from where to watch, where the Lease is missing as well. A patch that names the version of
-/// the Lease is refused where it has another one, and keeps what it does not name: what later versions of Kubernetes add stays.
+/// A Lease is read by listing its name, because a list returns a resource version to watch from even if the Lease does
+/// not exist. A patch that includes a resource version is rejected if the Lease has changed since. A patch preserves
+/// the fields that it does not mention, including any that later Kubernetes versions add.
 /// </remarks>
 internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider clock)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The server ends a watch by itself after some minutes, at a time of its own; so many are asked for to be sure of it.</summary>
+    /// <summary>
+    /// Without an explicit timeout, the server ends a watch after a number of minutes that it chooses.
+    /// </summary>
     private const int WatchSeconds = 600;
 
     public ServerTime Time { get; } = new(clock);
 
     public TimeProvider Clock => clock;
 
-    /// <summary>The Lease, null where there is none; and the version from which to watch it.</summary>
+    /// <summary>Returns the Lease, or null if it does not exist, and the resource version to watch from.</summary>
     public async ValueTask<(V1Lease? Lease, string Version)> LookAsync(string name, TimeSpan bound, CancellationToken cancellationToken)
     {
         var list = await AskAsync(
@@ -32,7 +35,7 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
         return (list!.Items.FirstOrDefault(), list.Metadata.ResourceVersion);
     }
 
-    /// <summary>Null where there is one of this name.</summary>
+    /// <summary>Creates a Lease. Returns null if one with this name already exists.</summary>
     public ValueTask<V1Lease?> CreateAsync(
         string name, Dictionary<string, string> annotations, V1LeaseSpec spec, TimeSpan bound, CancellationToken cancellationToken, bool repeatable = true)
     {
@@ -42,13 +45,13 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
             bound, repeatable, [HttpStatusCode.Conflict], cancellationToken);
     }
 
-    /// <summary>Null where the Lease is gone, or is not as the patch wants it.</summary>
+    /// <summary>Patches a Lease. Returns null if it does not exist or its resource version does not match.</summary>
     public ValueTask<V1Lease?> PatchAsync(
         string name, V1Patch patch, TimeSpan bound, CancellationToken cancellationToken, bool repeatable = true) => AskAsync(
             t => client.CoordinationV1.PatchNamespacedLeaseWithHttpMessagesAsync(patch, name, space, cancellationToken: t),
             bound, repeatable, [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancellationToken);
 
-    /// <summary>What changes from a version on, until the server ends it or its connection breaks.</summary>
+    /// <summary>Streams the changes after a version until the server ends the watch or the connection breaks.</summary>
     public async IAsyncEnumerable<(V1Lease Lease, bool IsDeleted)> WatchAsync(
         string name, string version, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -59,7 +62,7 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
         {
             if (ended)
                 yield break;
-            // It has a version and nothing else: taken for the Lease, nobody would hold it.
+            // A bookmark carries only a resource version, so it would be mistaken for a Lease without a holder.
             if (type == WatchEventType.Bookmark)
                 continue;
             yield return (lease, type == WatchEventType.Deleted);
@@ -70,11 +73,11 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
     public StoreUnavailableException Error(Exception exception, TimeSpan bound) =>
         KubernetesErrors.Create(client.BaseUri, space, exception, bound);
 
-    /// <param name="ask">The request.</param>
-    /// <param name="bound">How long to wait, over all attempts.</param>
-    /// <param name="repeatable">Whether a request that may have been done already can be sent again.</param>
-    /// <param name="misses">Refusals that are an answer: null.</param>
-    /// <param name="cancellationToken">Ends the wait, not what the server may be doing.</param>
+    /// <param name="ask">Sends the request.</param>
+    /// <param name="bound">The total timeout for all attempts.</param>
+    /// <param name="repeatable">Whether the request can be retried if it may already have been applied.</param>
+    /// <param name="misses">The error status codes that are expected outcomes, for which null is returned.</param>
+    /// <param name="cancellationToken">Cancels the wait. The server may still apply the request.</param>
     private async ValueTask<T?> AskAsync<T>(
         Func<CancellationToken, Task<HttpOperationResponse<T>>> ask, TimeSpan bound, bool repeatable, HttpStatusCode[] misses, CancellationToken cancellationToken)
         where T : class
@@ -116,7 +119,9 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
         }
     }
 
-    /// <summary>Too many requests: it was not even begun. Whatever the server could not do may have been done behind it.</summary>
+    /// <summary>
+    /// A throttled request (429) was never started, but a request that failed with 5xx may have been applied.
+    /// </summary>
     private static bool MayRepeat(HttpStatusCode status, bool repeatable) =>
         status == HttpStatusCode.TooManyRequests || (repeatable && status >= HttpStatusCode.InternalServerError);
 

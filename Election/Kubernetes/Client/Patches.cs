@@ -3,12 +3,12 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Changes of a Lease that keep whatever they do not name.</summary>
+/// <summary>Builds JSON merge patches for a Lease, which preserve every field that they do not mention.</summary>
 internal static class Patches
 {
-    /// <param name="annotations">To set; null takes one off.</param>
-    /// <param name="version">Refused where the Lease has another one; null: whatever it is.</param>
-    /// <param name="spec">Fields to set.</param>
+    /// <param name="annotations">The annotations to set. A null value removes the annotation.</param>
+    /// <param name="version">The resource version that the Lease must have, or null to patch unconditionally.</param>
+    /// <param name="spec">The spec fields to set.</param>
     public static V1Patch Of(IEnumerable<KeyValuePair<string, string?>> annotations, string? version = null, JsonObject? spec = null)
     {
         var metadata = new JsonObject { ["annotations"] = new JsonObject(annotations.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value))) };

@@ -44,7 +44,7 @@ internal sealed class Permissions(IKubernetes client, string space, TimeProvider
                 catch (StoreUnavailableException exception) when (IsForbidden(exception.InnerException))
                 {
                     _isReviewed = false;
-                    // A campaign that waited for long had its permissions, so earlier denials say nothing about it.
+                    // A campaign that ran this long had its permissions, so earlier denials do not apply to it.
                     if (clock.GetElapsedTime(startedAt) > RequestBound.Longest)
                         throw;
                     if (review is { IsForbidden: true } && !await QueryAsync(HasLoadedRolesAsync, cancellationToken))

@@ -3,10 +3,13 @@ using k8s.Authentication;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>The token of a pod's service account, read for each request: the file is given a new one before the old one expires.</summary>
+/// <summary>
+/// Provides the token of a pod's service account. The file is read for every request, because Kubernetes rotates the
+/// token before it expires.
+/// </summary>
 internal sealed class ServiceAccountToken(string file) : ITokenProvider
 {
-    /// <summary>Where each pod finds it.</summary>
+    /// <summary>The path at which Kubernetes mounts the token in every pod.</summary>
     public const string OfPod = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
     public async Task<AuthenticationHeaderValue> GetAuthenticationHeaderAsync(CancellationToken cancellationToken) =>

@@ -3,14 +3,17 @@ using System.Text.Json;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Who takes part in an election.</summary>
+/// <summary>Tracks the members of an election.</summary>
 /// <remarks>
-/// A heartbeat is one request, which is answered with all members. The leader sends none: its renewals show that it is there, and a watch tells it
-/// of the others.
+/// A heartbeat is a single request whose response lists all members. The leader skips most heartbeats: its renewals
+/// show that it is alive, and a watch reports the other members to it.
 /// </remarks>
 internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease lease, WaitingLine line)
 {
-    /// <summary>Heartbeats of a leader between two that are written: its watch may hang on a dead connection, which never ends by itself.</summary>
+    /// <summary>
+    /// How many heartbeats a leader skips before it writes one. It cannot rely on its watch indefinitely, because a
+    /// watch on a dead connection never ends.
+    /// </summary>
     private const int MostUnwritten = 20;
 
     private readonly ConcurrentDictionary<CandidateId, DateTimeOffset> _joined = new();
@@ -28,7 +31,7 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
         var key = KeyOf(self.Id);
         if (!_joined.TryGetValue(self.Id, out var joined))
         {
-            // Another client of this incarnation may have joined before.
+            // Another client with the same incarnation may have joined earlier.
             var before = await lease.LookAsync(RequestBound.Longest, cancellationToken);
             joined = before.TryGetValue(key, out var text) && ForeignJson.Parse(text, LeaseJson.Default.Member) is { } known ? known.Joined : api.Time.Now;
         }
@@ -57,14 +60,16 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
         await lease.WriteAsync([new(KeyOf(id), null), new(PlaceOf(KeyOf(id)), null)], RequestBound.Longest, cancellationToken);
     }
 
-    /// <summary>With its place in line: a waiter that lives writes it again.</summary>
+    /// <summary>
+    /// Removes stale members and their queue entries. A waiter that is still alive re-creates its entry.
+    /// </summary>
     public async ValueTask<int> RemoveStaleAsync(TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         if (lease.IsWatched)
         {
             if (lease.Silent.For(nodeTimeout).Count == 0)
                 return 0;
-            // Over a dead connection everybody seems silent.
+            // If the watch's connection is dead, every member appears unresponsive.
             lease.EndWatch();
         }
 
@@ -74,7 +79,9 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
 
     private static string KeyOf(CandidateId id) => MembersLease.MemberPrefix + MembersLease.KeyOf(id);
 
-    /// <summary>The place in line of a member; both prefixes are of one length.</summary>
+    /// <summary>
+    /// Converts the key of a member to the key of its queue entry. Both prefixes have the same length.
+    /// </summary>
     private static string PlaceOf(string key) => MembersLease.WaiterPrefix + key[MembersLease.MemberPrefix.Length..];
 
     private static string[] WithPlaces(ICollection<string> keys) => [.. keys.Union(keys.Select(PlaceOf))];

@@ -4,38 +4,49 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Who takes part in an election and who waits for its seat: an annotation for each, in a Lease that nobody holds.</summary>
-/// <remarks>Each writes its own annotation alone, whatever the others write, and is answered with all of them.</remarks>
+/// <summary>
+/// Stores the members and waiting candidates of an election, one annotation each, on a Lease that has no holder.
+/// </summary>
+/// <remarks>
+/// Each node patches only its own annotations, unconditionally, and receives all annotations in the response.
+/// </remarks>
 internal sealed class MembersLease(LeaseApi api, string name)
 {
     public const string MemberPrefix = "aspire-election/m.";
     public const string WaiterPrefix = "aspire-election/w.";
 
-    /// <summary>Each round that fails was overtaken by the making of the Lease, or by many writes at once.</summary>
+    /// <summary>
+    /// An attempt fails only if it conflicts with the creation of the Lease or with many concurrent writes.
+    /// </summary>
     private const int MostRounds = 10;
 
-    /// <summary>Members and waiters together. A watch tells all of them with each heartbeat of anybody, which would be too much with more.</summary>
+    /// <summary>
+    /// The limit for members and waiters combined. A watch delivers all of them on every heartbeat of any member, which
+    /// is too much traffic beyond this size.
+    /// </summary>
     private const int MostWatched = 200;
 
     private readonly Lock _gate = new();
     private readonly MembersWatch _watch = new(api, name);
     private Version _newest = new(null, 0, new Dictionary<string, string>());
 
-    /// <summary>All annotations, as this process last heard.</summary>
+    /// <summary>All annotations of the latest version that this process has seen.</summary>
     public IDictionary<string, string> Newest => Volatile.Read(ref _newest).Annotations;
 
-    /// <summary>Whether what changes is heard by itself.</summary>
+    /// <summary>Whether a watch is keeping the annotations up to date.</summary>
     public bool IsWatched => _watch.IsOn;
 
     public SilentMembers<string> Silent { get; } = new(api.Clock);
 
-    /// <summary>What a member or a waiter is called in an annotation, whose name may be short only.</summary>
+    /// <summary>
+    /// Returns the key of a member or waiter. It is a hash, because annotation names are limited in length.
+    /// </summary>
     public static string KeyOf(CandidateId id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}")).AsSpan(0, 16));
 
     public async ValueTask<IDictionary<string, string>> LookAsync(TimeSpan bound, CancellationToken cancellationToken) =>
         Hear((await api.LookAsync(name, bound, cancellationToken)).Lease);
 
-    /// <summary>Sets annotations, or takes them off where the value is null.</summary>
+    /// <summary>Sets annotations, and removes those whose value is null.</summary>
     public async ValueTask<IDictionary<string, string>> WriteAsync(
         KeyValuePair<string, string?>[] changes, TimeSpan bound, CancellationToken cancellationToken)
     {
@@ -47,7 +58,8 @@ internal sealed class MembersLease(LeaseApi api, string name)
             var first = changes.Where(c => c.Value is not null).ToDictionary(c => c.Key, c => c.Value!);
             if (first.Count == 0)
             {
-                // Nothing to take off, or many writes at once.
+                // Either the Lease does not exist and there is nothing to remove, or the patch conflicted with
+                // concurrent writes.
                 if ((await api.LookAsync(name, bound, cancellationToken)).Lease is null)
                     return Hear(null);
                 continue;
@@ -57,11 +69,13 @@ internal sealed class MembersLease(LeaseApi api, string name)
                 return Hear(made);
         }
 
-        throw new StoreUnavailableException($"kubernetes: the Lease {name} was written by others {MostRounds} times at once; look who else writes there");
+        throw new StoreUnavailableException($"kubernetes: a write to the Lease {name} conflicted {MostRounds} times in a row; check what else writes to it");
     }
 
-    /// <summary>Takes off what is chosen after a look, if nothing was written since that.</summary>
-    /// <returns>What was taken off.</returns>
+    /// <summary>
+    /// Reads the Lease and removes the selected annotations, on condition that it has not changed since the read.
+    /// </summary>
+    /// <returns>The keys that were removed.</returns>
     public async ValueTask<string[]> RemoveAsync(Func<string[]> choose, CancellationToken cancellationToken)
     {
         for (var round = 1; round <= MostRounds; round++)
@@ -76,11 +90,11 @@ internal sealed class MembersLease(LeaseApi api, string name)
                 return gone;
         }
 
-        // Many are heard of all the time, and who asked asks again.
+        // Frequent heartbeats conflicted with every attempt. The caller tries again later.
         return [];
     }
 
-    /// <summary>Hears from here on what changes, unless that is too much.</summary>
+    /// <summary>Starts watching for changes, unless there are too many entries.</summary>
     public void Watch()
     {
         if (Newest.Count <= MostWatched)
@@ -89,15 +103,17 @@ internal sealed class MembersLease(LeaseApi api, string name)
 
     public void EndWatch() => _watch.End();
 
-    /// <summary>A leader's renewal is its heartbeat.</summary>
+    /// <summary>Records a leader's renewal, which counts as its heartbeat.</summary>
     public void HeardOf(CandidateId leader, long at) => Silent.Heard(MemberPrefix + KeyOf(leader), at);
 
-    /// <summary>A member, or a waiter that may have died before its first heartbeat.</summary>
+    /// <summary>
+    /// Whether a key belongs to a member, or to a waiter that may have died before its first heartbeat.
+    /// </summary>
     private static bool IsBeat(string key, IDictionary<string, string> all) =>
         key.StartsWith(MemberPrefix, StringComparison.Ordinal) ||
         (key.StartsWith(WaiterPrefix, StringComparison.Ordinal) && !all.ContainsKey(MemberPrefix + key[WaiterPrefix.Length..]));
 
-    /// <summary>Keeps what is newest.</summary>
+    /// <summary>Caches a version unless a newer one is already cached, and returns its annotations.</summary>
     private IDictionary<string, string> Hear(V1Lease? lease)
     {
         var heard = new Version(
@@ -115,8 +131,8 @@ internal sealed class MembersLease(LeaseApi api, string name)
         return heard.Annotations;
     }
 
-    /// <param name="Lease">Which one it is; null where there is none.</param>
-    /// <param name="Number">Of its version.</param>
-    /// <param name="Annotations">All that it says.</param>
+    /// <param name="Lease">The UID of the Lease, or null if it does not exist.</param>
+    /// <param name="Number">The resource version as a number.</param>
+    /// <param name="Annotations">All annotations of the Lease.</param>
     private sealed record Version(string? Lease, long Number, IDictionary<string, string> Annotations);
 }

@@ -3,18 +3,19 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Tells the leader of the members as they change, as others are told with the answers to their heartbeats.</summary>
-/// <remarks>It is not begun anew when it ends: the next heartbeat asks the server instead, and begins another.</remarks>
+/// <summary>Reports member changes to the leader. Other nodes learn of them from their heartbeat responses.</summary>
+/// <remarks>
+/// The watch does not restart itself. After it ends, the next heartbeat is sent to the server and starts a new watch.
+/// </remarks>
 internal sealed class MembersWatch(LeaseApi api, string name)
 {
     private CancellationTokenSource? _watching;
 
-    /// <summary>Whether what changes is told.</summary>
     public bool IsOn => Volatile.Read(ref _watching) is not null;
 
-    /// <summary>Does nothing where it is on.</summary>
-    /// <param name="version">The last that is known.</param>
-    /// <param name="hear">Told each that follows; false ends it.</param>
+    /// <summary>Starts the watch unless it is already running.</summary>
+    /// <param name="version">The latest known resource version.</param>
+    /// <param name="hear">Called for each later version. Returning false stops the watch.</param>
     public void Begin(long version, Func<V1Lease, bool> hear)
     {
         var watching = new CancellationTokenSource();
@@ -36,7 +37,7 @@ internal sealed class MembersWatch(LeaseApi api, string name)
         }
         catch (Exception)
         {
-            // The next heartbeat is told what is wrong.
+            // The next heartbeat encounters and reports the error.
         }
         finally
         {

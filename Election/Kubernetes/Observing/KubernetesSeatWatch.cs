@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Watches one seat: it passes on each version of the Lease that this process hears of.</summary>
+/// <summary>Observes one election by publishing each version of its Lease that this process receives.</summary>
 internal sealed class KubernetesSeatWatch(SeatCache cache, TimeProvider clock, ObservedSeat seat) : SeatWatch(seat, clock)
 {
     private readonly TimeProvider _clock = clock;

@@ -3,22 +3,24 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>What this process knows of one seat: the newest version of its Lease, watched for as long as somebody listens.</summary>
+/// <summary>
+/// Caches the latest version of an election's leader Lease, and watches it while there are listeners.
+/// </summary>
 /// <remarks>
-/// A watch ends at any time: by the server's will, because its version is no longer kept (410), or because the connection broke. Each end is
-/// answered alike, by a look and a new watch from there. One over a dead connection does not end: it is left when it was silent for so long that a
-/// living leader would have renewed.
+/// A watch can end at any time: the server closes it, its resource version has expired (410), or the connection breaks.
+/// In every case the cache reads the Lease and starts a new watch from that version. A watch on a dead connection never
+/// ends, so it is abandoned when it has been idle for so long that a live leader would have renewed.
 /// </remarks>
 internal sealed class SeatCache(LeaseApi api, string name)
 {
-    /// <summary>A seat that nobody holds has no news to miss but a new leader.</summary>
+    /// <summary>While the lease is free, the only event that can be missed is a new leader.</summary>
     private static readonly TimeSpan QuietWhenFree = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
 
-    /// <summary>Each with what ended its watch.</summary>
+    /// <summary>Maps each listener to the error that ended its watch, if any.</summary>
     private readonly Dictionary<Sleeper, StoreUnavailableException?> _listeners = [];
 
     private CancellationTokenSource? _watching;
@@ -26,12 +28,18 @@ internal sealed class SeatCache(LeaseApi api, string name)
     private long _heardAt;
     private bool _isCurrent;
 
-    /// <summary>Null before the first look. It may be old where nobody listens: then the server refuses what is built on it.</summary>
+    /// <summary>
+    /// The latest known version, or null before the first read. Without listeners it may be stale, in which case the
+    /// server rejects writes that are based on it.
+    /// </summary>
     public SeatView? Newest => Volatile.Read(ref _newest);
 
     private TimeProvider Clock => api.Clock;
 
-    /// <summary>Wakes the listener at each new version, and when the server is away. Does nothing for one that listens.</summary>
+    /// <summary>
+    /// Signals the listener on every new version and when the server becomes unavailable. Does nothing if the listener
+    /// is already registered.
+    /// </summary>
     public void Listen(Sleeper listener)
     {
         lock (_gate)
@@ -53,26 +61,32 @@ internal sealed class SeatCache(LeaseApi api, string name)
                 (last, _watching, _isCurrent) = (_watching, null, false);
         }
 
-        // Not on this thread, which may have been granted the seat: what waited for the watch goes on with it.
+        // Cancel asynchronously: this thread may just have acquired the lease, and must not run the watch's
+        // continuations.
         _ = last?.CancelAsync();
     }
 
     /// <summary>
-    /// The newest, but null until it is watched, and while the server has not answered after a watch that ended: a seat that was seen before would be
-    /// taken in vain then, and again by the server once it goes on, for somebody who has long given up.
+    /// Returns the latest version, or null until the watch has started and from the end of a watch until the server
+    /// responds again. An attempt based on an older version would be futile, and a stalled server could apply it later,
+    /// long after the candidate has given up.
     /// </summary>
-    /// <exception cref="StoreUnavailableException">The server is away, and this listener hears nothing any more.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The server is unavailable, and this listener receives no more updates.
+    /// </exception>
     public SeatView? CurrentFor(Sleeper listener)
     {
         lock (_gate)
             return _listeners[listener] is { } failure ? throw failure : _isCurrent ? _newest : null;
     }
 
-    /// <summary>Asks the server for the Lease as it is now.</summary>
+    /// <summary>Reads the current Lease from the server.</summary>
     public async ValueTask<SeatView> LookAsync(TimeSpan bound, CancellationToken cancellationToken) => (await AskAsync(bound, cancellationToken)).Seat;
 
-    /// <summary>Writes the last term into the Lease, if that still is as it was seen.</summary>
-    /// <returns>Null when it is not.</returns>
+    /// <summary>
+    /// Writes a term record to the Lease, on condition that the Lease still has the version that was seen.
+    /// </summary>
+    /// <returns>The new version, or null if the Lease has changed.</returns>
     public async ValueTask<SeatView?> WriteAsync(SeatView seen, TermRecord record, TimeSpan bound, CancellationToken cancellationToken)
     {
         var write = new SeatWrite(record, seen, api.Time.Now);
@@ -89,11 +103,14 @@ internal sealed class SeatCache(LeaseApi api, string name)
         return (Hear(lease, lease?.Metadata.ResourceVersion ?? version, askedAt), version);
     }
 
-    /// <summary>Keeps what is newer, and the time of the first sight of what is known.</summary>
-    /// <param name="lease">Null where there is none.</param>
-    /// <param name="version">Its version.</param>
+    /// <summary>
+    /// Caches a version if it is newer. A version that is already cached keeps the time when it was first seen.
+    /// </summary>
+    /// <param name="lease">The Lease, or null if it does not exist.</param>
+    /// <param name="version">The resource version.</param>
     /// <param name="askedAt">
-    /// From when it is true in any case: news that were heard before that give way, whatever their number. A server that lost its data counts anew.
+    /// When the request was sent. The response replaces anything received before then, even with a higher version,
+    /// because a server that lost its data restarts its version numbers.
     /// </param>
     private SeatView Hear(V1Lease? lease, string version, long askedAt)
     {
@@ -106,7 +123,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
                     return known;
                 if (number <= known.Version && askedAt <= _heardAt)
                     return known;
-                // Missing still: its version is that of the whole store, and goes on growing.
+                // The Lease is still missing. The version is that of the whole store, so it keeps increasing.
                 if (known.Lease is null && lease is null)
                     return known;
             }
@@ -131,7 +148,8 @@ internal sealed class SeatCache(LeaseApi api, string name)
                 SetCurrent(watching, true);
                 var begun = Clock.GetTimestamp();
                 await FollowAsync(version, watching.Token);
-                // One that ends again and again at once would keep the server busy. Nothing is heard meanwhile, so it is a small part of the lease.
+                // Back off so that a watch that keeps ending immediately does not overload the server. No events arrive
+                // during the delay, so it is limited to a small fraction of the lease duration.
                 var longest = RequestBound.Of(Newest!.Duration) / 2;
                 pause = Clock.GetElapsedTime(begun) > longest ? FirstPause : pause * 2 < longest ? pause * 2 : longest;
                 await Task.Delay(pause, Clock, watching.Token);
@@ -139,7 +157,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
         catch (OperationCanceledException) when (watching.IsCancellationRequested)
         {
-            // Nobody listens any more.
+            // The last listener was removed.
         }
         catch (StoreUnavailableException exception)
         {
@@ -147,7 +165,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
         catch (Exception exception)
         {
-            // Whatever else it was: a watch that ends without saying so is waited for by its listeners for ever.
+            // Every other failure must be reported too, or the listeners would wait forever for a watch that has ended.
             failure = api.Error(exception, RequestBound.Longest);
         }
 
@@ -187,7 +205,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         {
             await foreach (var (lease, isDeleted) in api.WatchAsync(name, version, either.Token))
             {
-                // An event may be old: its number alone says whether it is news.
+                // An event may be stale, so only its version decides whether it is newer than the cache.
                 Hear(isDeleted ? null : lease, lease.Metadata.ResourceVersion, long.MinValue);
                 quiet.CancelAfter(Quiet);
             }
@@ -205,10 +223,10 @@ internal sealed class SeatCache(LeaseApi api, string name)
         catch (Exception exception) when (KubernetesErrors.IsExpected(exception) ||
             (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            // The next look tells whether the server is there.
+            // The next read shows whether the server is available.
         }
     }
 
-    /// <summary>A living leader has renewed once or twice within this time.</summary>
+    /// <summary>How long a watch may be idle. A live leader renews once or twice within this time.</summary>
     private TimeSpan Quiet => (Newest is { IsHeld: true } held ? held.Duration * 0.75 : QuietWhenFree).ForTimer();
 }

@@ -4,12 +4,15 @@ using System.Text.RegularExpressions;
 namespace AspireElection.Stores.Kubernetes;
 
 /// <summary>
-/// The Leases of an election: its seat has the election's name, so that electors of another make find it; members and ledger have their own.
+/// Derives the Lease names of an election. The leader Lease has the election's name, so that other leader election
+/// implementations find it. The Leases for the members and the ledger add a suffix.
 /// </summary>
 /// <remarks>
-/// Kubernetes takes small letters, digits, dots and hyphens. Any other name is written small, with a hyphen for each sign, between
-/// <c>x--</c> and what was lost: a hexadecimal digit for two characters, each of them two bits (0 as it stands, 1 a capital letter or an
-/// underscore, 2 a dot). <c>Night_Run</c> is <c>x--night-run-40140</c>. So no two elections ever share a Lease, and each can be read back.
+/// Kubernetes allows only lowercase letters, digits, dots and hyphens. Any other name is encoded as <c>x--</c>, then
+/// the name in lowercase with a hyphen for each punctuation character, then a suffix with the lost information. Each
+/// hexadecimal digit of the suffix describes two characters with two bits each: 0 for unchanged, 1 for an uppercase
+/// letter or an underscore, and 2 for a dot. For example, <c>Night_Run</c> becomes <c>x--night-run-40140</c>. The
+/// encoding is reversible, so two elections never share a Lease.
 /// </remarks>
 internal static partial class LeaseNames
 {

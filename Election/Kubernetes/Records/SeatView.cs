@@ -4,15 +4,20 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>One version of the Lease that is a seat, read as this library's own where it is, else as that of another elector.</summary>
+/// <summary>
+/// One version of the leader Lease. It is interpreted by this library's term record if that is current, and otherwise
+/// as the Lease of a foreign elector (another leader election implementation).
+/// </summary>
 internal sealed class SeatView
 {
-    /// <summary>What electors of another make take where the Lease names no duration.</summary>
+    /// <summary>The duration that foreign electors assume if the Lease does not specify one.</summary>
     private const int UsualSeconds = 15;
 
-    /// <param name="lease">Null where there is none.</param>
-    /// <param name="version">Which version of the Lease it is; of a missing one, that in which it was missing.</param>
-    /// <param name="seenAt">When this process first saw this version, as a timestamp. Its lease counts from there.</param>
+    /// <param name="lease">The Lease, or null if it does not exist.</param>
+    /// <param name="version">The resource version of the Lease, or the version at which it was found missing.</param>
+    /// <param name="seenAt">
+    /// The timestamp at which this process first saw this version. Expiry is measured from it.
+    /// </param>
     public SeatView(V1Lease? lease, long version, long seenAt)
     {
         (Lease, Version, SeenAt) = (lease, version, seenAt);
@@ -22,7 +27,7 @@ internal sealed class SeatView
         Transitions = spec?.LeaseTransitions ?? 0;
         var isOwn = Record is { } record && record.Transitions == Transitions && (holder.Length == 0 || holder == record.Identity);
         IsHeld = holder.Length > 0 && !(isOwn && Record!.Released);
-        // A holder that somebody took out by hand does not know of it, and may trust in its lease.
+        // A holder that was removed manually does not know it and may still trust its lease, so that is not a release.
         IsReleased = lease is not null && !IsHeld && (!isOwn || Record!.Released);
         Duration = isOwn ? Record!.Lease : TimeSpan.FromSeconds(spec?.LeaseDurationSeconds ?? UsualSeconds);
         (Token, First) = isOwn ? (Record!.Token, Record.First) : lease is null ? (0, 0) : OfForeign(lease);
@@ -42,35 +47,37 @@ internal sealed class SeatView
 
     public long SeenAt { get; }
 
-    /// <summary>Who holds the seat, or did not renew it; null when it is free.</summary>
+    /// <summary>The holder, even if its lease has expired; null if the lease is free.</summary>
     public Leader? Leader { get; }
 
     public bool IsHeld { get; }
 
-    /// <summary>It is free because its last holder gave it back.</summary>
+    /// <summary>Whether the lease is free because its last holder released it.</summary>
     public bool IsReleased { get; }
 
-    /// <summary>For how long a silent holder keeps it.</summary>
+    /// <summary>How long the holder keeps the lease without renewing it.</summary>
     public TimeSpan Duration { get; }
 
-    /// <summary>How often the holder changed.</summary>
+    /// <summary>The number of times that the holder has changed.</summary>
     public int Transitions { get; }
 
-    /// <summary>The token of the last term. That of another elector has none: it is given the one that a term of its time would have.</summary>
+    /// <summary>
+    /// The fencing token of the last term. A foreign elector's term has none, so one is derived from its acquire time.
+    /// </summary>
     public long Token { get; }
 
-    /// <summary>The first token since the Lease was made.</summary>
+    /// <summary>The first token since the Lease was created.</summary>
     public long First { get; }
 
-    /// <summary>The last term, where it is one of this library's.</summary>
+    /// <summary>The record of the last term if this library wrote it; otherwise null.</summary>
     public TermRecord? Own { get; }
 
     private TermRecord? Record { get; }
 
-    /// <summary>When its holder renewed it, by the server's time.</summary>
+    /// <summary>The server time of the last renewal.</summary>
     public DateTimeOffset? RenewedAt => Utc(Lease?.Spec?.RenewTime);
 
-    /// <summary>Until when a silent holder keeps it.</summary>
+    /// <summary>Returns the timestamp at which the lease expires unless it is renewed.</summary>
     public long EndsAt(TimeProvider clock) => SeenAt + Duration.ToTicksOf(clock);
 
     public Sighting ToSighting(TimeProvider clock) => IsHeld ? new Sighting(Leader, EndsAt(clock)) : new Sighting(null, SeenAt, IsReleased);
@@ -79,10 +86,15 @@ internal sealed class SeatView
 
     public bool IsHeldUnder(Term term) => IsHeldBy(term.Candidate) && Own!.Token == term.Token;
 
-    /// <summary>Versions are numbers that grow, for as long as the server keeps its data.</summary>
+    /// <summary>
+    /// Parses a resource version. Versions increase monotonically as long as the server keeps its data.
+    /// </summary>
     public static long Number(string? version) => long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
-    /// <summary>Every node works out the same numbers, and the next term of this library's comes after them.</summary>
+    /// <summary>
+    /// Derives the tokens for a foreign elector's term. Every node computes the same values, and this library's next
+    /// term gets a higher token.
+    /// </summary>
     private (long Token, long First) OfForeign(V1Lease lease)
     {
         var made = Microseconds(lease.Metadata.CreationTimestamp);

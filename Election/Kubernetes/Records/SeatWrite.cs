@@ -4,13 +4,15 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>A new version of the Lease that is a seat, for this library and for electors of another make alike.</summary>
+/// <summary>
+/// A new version of the leader Lease, in a form that both this library and foreign electors understand.
+/// </summary>
 internal sealed class SeatWrite
 {
     private readonly string? _before;
 
-    /// <param name="record">The term that is taken, renewed or given back.</param>
-    /// <param name="seen">The version that it follows.</param>
+    /// <param name="record">The term that is being acquired, renewed or released.</param>
+    /// <param name="seen">The version that this write replaces.</param>
     /// <param name="now">The server's time.</param>
     public SeatWrite(TermRecord record, SeatView seen, DateTimeOffset now)
     {
@@ -20,7 +22,8 @@ internal sealed class SeatWrite
         Annotations = new() { [TermRecord.Annotation] = record.ToText() };
         Spec = new V1LeaseSpec
         {
-            // Given back as the elector of Go does: an empty holder and a second. Some make a Lease anew that has no holder at all.
+            // Release as client-go does, with an empty holder and a duration of one second. Some electors re-create a
+            // Lease whose holder field is missing.
             HolderIdentity = record.Released ? string.Empty : record.Identity,
             LeaseDurationSeconds = record.Released ? 1 : (int)Math.Ceiling(record.Lease.TotalSeconds),
             AcquireTime = record.Released ? renewTime : acquireTime,
@@ -33,7 +36,7 @@ internal sealed class SeatWrite
 
     public V1LeaseSpec Spec { get; }
 
-    /// <summary>Refused where the Lease has another version than was seen.</summary>
+    /// <summary>A patch that the server rejects if the Lease has changed since it was seen.</summary>
     public V1Patch Patch => Patches.Of(Annotations!, _before, new JsonObject
     {
         ["holderIdentity"] = Spec.HolderIdentity,

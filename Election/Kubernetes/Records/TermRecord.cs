@@ -3,17 +3,19 @@ using System.Text.Json.Serialization;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>What the fields of a Lease cannot carry of a term; its annotation.</summary>
-/// <param name="Version">Of this form.</param>
+/// <summary>The data of a term that does not fit in the fields of a Lease. It is stored as an annotation.</summary>
+/// <param name="Version">The version of this format.</param>
 /// <param name="Token">The fencing token.</param>
-/// <param name="First">The first token since the Lease was made: an older one is of a Lease that was deleted.</param>
-/// <param name="Holder">Whose term it is.</param>
+/// <param name="First">The first token since the Lease was created. A lower token belongs to a deleted Lease.</param>
+/// <param name="Holder">The candidate that the term belongs to.</param>
 /// <param name="Address">The holder's URL, or null.</param>
-/// <param name="Milliseconds">How long a silent holder keeps the seat; the Lease knows whole seconds.</param>
-/// <param name="Since">When the term began, for people.</param>
-/// <param name="Transitions">As the Lease counted them when the term began: once it counts more, another elector holds it.</param>
-/// <param name="Released">It was given back.</param>
-/// <param name="Successor">The place in line that may take the seat first; null when nobody waited.</param>
+/// <param name="Milliseconds">The exact lease duration. The Lease itself stores only whole seconds.</param>
+/// <param name="Since">When the term started, for display.</param>
+/// <param name="Transitions">
+/// The Lease's transition count when the term started. A higher count means that a foreign elector has acquired it.
+/// </param>
+/// <param name="Released">Whether the holder released the lease.</param>
+/// <param name="Successor">The key of the waiter that the lease is reserved for; null if none was waiting.</param>
 internal sealed record TermRecord(
     int Version,
     long Token,
@@ -30,7 +32,7 @@ internal sealed record TermRecord(
 
     private const int Known = 1;
 
-    /// <summary>What is longer would be no address that anybody can use.</summary>
+    /// <summary>A longer address would be unusable, so it is not stored.</summary>
     private const int LongestAddress = 500;
 
     public static TermRecord New(
@@ -38,14 +40,17 @@ internal sealed record TermRecord(
             Known, token, first, candidacy.Id, candidacy.Address is { Length: <= LongestAddress } address ? address : null,
             candidacy.LeaseDuration.TotalMilliseconds, since, transitions);
 
-    /// <summary>What the Lease calls its holder: others show it.</summary>
+    /// <summary>The <c>holderIdentity</c> of the Lease, which other tools display.</summary>
     [JsonIgnore]
     public string Identity => $"{Holder.NodeId}_{Holder.Incarnation}";
 
     [JsonIgnore]
     public TimeSpan Lease => TimeSpan.FromMilliseconds(Milliseconds);
 
-    /// <summary>Null where there is none, or one of another form: the fields of the Lease have to do then.</summary>
+    /// <summary>
+    /// Returns null if the annotation is missing or has an unknown format. Callers then rely on the fields of the
+    /// Lease.
+    /// </summary>
     public static TermRecord? Parse(IDictionary<string, string>? annotations)
     {
         if (annotations is null || !annotations.TryGetValue(Annotation, out var text))
@@ -57,7 +62,7 @@ internal sealed record TermRecord(
     public string ToText() => JsonSerializer.Serialize(this, LeaseJson.Default.TermRecord);
 }
 
-/// <summary>The shapes of the annotations.</summary>
+/// <summary>The JSON serialization context for the annotations.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     UseStringEnumConverter = true,

@@ -2,11 +2,16 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>How a follower waits on Kubernetes: a watch tells it each version of the Lease. It lines up only where it has to wait.</summary>
+/// <summary>
+/// A candidate's wait for the lease in Kubernetes. A watch delivers each version of the Lease, and the candidate joins
+/// the queue only if it has to wait.
+/// </summary>
 internal sealed class KubernetesPlaceInLine(LeaseSeat seat, SeatCache cache, WaitingLine line, MembersLease members, TimeProvider clock, Candidacy candidacy)
     : IPlaceInLine
 {
-    /// <summary>How many waiters are given a moment each before all that come after them try at once.</summary>
+    /// <summary>
+    /// This many waiters each get their own short time slot. All waiters behind them try concurrently.
+    /// </summary>
     private const int MostAhead = 10;
 
     private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
@@ -53,21 +58,23 @@ internal sealed class KubernetesPlaceInLine(LeaseSeat seat, SeatCache cache, Wai
         }
         finally
         {
-            // Last: its turn may come while it leaves.
+            // Stop listening last, because the lease may be reserved for this candidate while it is leaving.
             cache.StopListening(Wake);
         }
     }
 
     private Prospect ProspectOf(SeatView seen)
     {
-        // Terms of a Lease that was deleted. Those of foreign electors count too: here they have a token that every node works out alike.
+        // Wait out known terms that belonged to a deleted Lease. This includes the terms of foreign electors, for which
+        // every node derives the same token.
         var lostUntil = candidacy.KnownTerms.Where(k => k.Leader!.Term < seen.First || k.Leader.Term > seen.Token).Max(k => (long?)k.EndsAt) ?? long.MinValue;
         var successor = seen.IsReleased ? seen.Own?.Successor : null;
-        // Where it holds the seat, it was never told so.
+        // If this candidate already holds the lease, the response to its write was lost.
         if (seen.Lease is null || seen.IsHeldBy(candidacy.Id) || (successor is not null && successor == MembersLease.KeyOf(candidacy.Id)))
             return new Prospect(long.MinValue, lostUntil);
         var turn = Prospect.TurnOf(seen.Duration);
-        // Who gave it back knows so before the others, of whom the newest may not be in the line yet.
+        // The previous holder sees its own release first, and the newest candidates may not be in the queue yet, so it
+        // waits as if the lease were reserved.
         var reserved = successor is not null || seen.Own?.Holder == candidacy.Id ? turn : TimeSpan.Zero;
         var freeAt = seen.IsReleased ? seen.SeenAt + reserved.ToTicksOf(clock) : seen.EndsAt(clock);
         return new Prospect(freeAt, lostUntil, Math.Min(line.Ahead(_self, successor), MostAhead), turn / 5);

@@ -3,13 +3,18 @@ using System.Text.Json;
 
 namespace AspireElection.Stores.Kubernetes;
 
-/// <summary>Who waits for the seat. A place is written once, and again where a heartbeat's answer misses it.</summary>
+/// <summary>
+/// The queue of candidates that wait for the lease. An entry is written once, and again if it is missing from a
+/// heartbeat response.
+/// </summary>
 internal sealed class WaitingLine(MembersLease lease)
 {
     private readonly ConcurrentDictionary<string, Waiter> _waiting = new();
     private readonly SemaphoreSlim _turn = new(1);
 
-    /// <summary>Lines up. A place that cannot be written is no reason not to wait: it is written with a later heartbeat.</summary>
+    /// <summary>
+    /// Joins the queue. A failed write does not stop the wait, because a later heartbeat writes the entry.
+    /// </summary>
     public async Task EnterAsync(Waiter waiter, TimeSpan bound)
     {
         var key = MembersLease.KeyOf(waiter.Id);
@@ -17,7 +22,7 @@ internal sealed class WaitingLine(MembersLease lease)
         await ChangeAsync(() => _waiting.ContainsKey(key) ? [new(PlaceOf(key), JsonSerializer.Serialize(waiter, LeaseJson.Default.Waiter))] : [], bound);
     }
 
-    /// <summary>Those of this process that are missing among all annotations line up again.</summary>
+    /// <summary>Rewrites the queue entries of this process that are missing from the given annotations.</summary>
     public void EnterAgain(IDictionary<string, string> all)
     {
         foreach (var (key, waiter) in _waiting)
@@ -27,10 +32,10 @@ internal sealed class WaitingLine(MembersLease lease)
         }
     }
 
-    /// <summary>Leaves the line.</summary>
-    /// <param name="id">Who leaves.</param>
-    /// <param name="missed">The place of one that was called and did not come.</param>
-    /// <param name="bound">How long to wait.</param>
+    /// <summary>Leaves the queue.</summary>
+    /// <param name="id">The candidate that leaves.</param>
+    /// <param name="missed">The key of a successor that did not use its reservation. Its entry is removed too.</param>
+    /// <param name="bound">The request timeout.</param>
     public async Task LeaveAsync(CandidateId id, string? missed, TimeSpan bound)
     {
         var key = MembersLease.KeyOf(id);
@@ -38,14 +43,15 @@ internal sealed class WaitingLine(MembersLease lease)
         await ChangeAsync(() => missed is null || missed == key ? [new(PlaceOf(key), null)] : [new(PlaceOf(key), null), new(PlaceOf(missed), null)], bound);
     }
 
-    /// <summary>The place of the waiter that comes next; null where nobody waits, or where that cannot be told in time.</summary>
+    /// <summary>Returns the key of the next waiter, or null if the queue is empty or cannot be read in time.</summary>
     public async ValueTask<string?> NextAsync(CandidateId leaving, TimeSpan bound, CancellationToken cancellationToken)
     {
         try
         {
             var all = lease.IsWatched ? lease.Newest : await lease.LookAsync(bound, cancellationToken);
             var own = MembersLease.KeyOf(leaving);
-            // A place that could not be given up after the grant: a later release would be for nobody.
+            // The entry was not removed after the grant. Remove it now, or a later release would reserve the lease for
+            // a candidate that is not waiting.
             if (all.ContainsKey(PlaceOf(own)))
                 _ = LeaveAsync(leaving, null, bound);
             return Line(all).Where(w => w.Key != own).OrderBy(w => w.Waiter).FirstOrDefault().Key;
@@ -56,9 +62,9 @@ internal sealed class WaitingLine(MembersLease lease)
         }
     }
 
-    /// <summary>How many come before a waiter, as this process last heard.</summary>
-    /// <param name="waiter">Who asks.</param>
-    /// <param name="except">One that had its turn.</param>
+    /// <summary>Counts the waiters ahead of a waiter in the cached queue.</summary>
+    /// <param name="waiter">The waiter whose rank is needed.</param>
+    /// <param name="except">The key of a waiter to skip, because it has had its reservation.</param>
     public int Ahead(Waiter waiter, string? except) => Line(lease.Newest).Count(w => w.Key != except && w.Waiter.CompareTo(waiter) < 0);
 
     private static string PlaceOf(string key) => MembersLease.WaiterPrefix + key;
@@ -68,7 +74,9 @@ internal sealed class WaitingLine(MembersLease lease)
         .Select(a => (a.Key[MembersLease.WaiterPrefix.Length..], ForeignJson.Parse(a.Value, LeaseJson.Default.Waiter)!))
         .Where(w => w.Item2 is not null);
 
-    /// <summary>Changes of this process in their order: a place that is given up must not be written again by an earlier one.</summary>
+    /// <summary>
+    /// Applies the changes of this process in order, so that an earlier write cannot restore a removed entry.
+    /// </summary>
     private async Task ChangeAsync(Func<KeyValuePair<string, string?>[]> change, TimeSpan bound)
     {
         await _turn.WaitAsync();
@@ -79,7 +87,7 @@ internal sealed class WaitingLine(MembersLease lease)
         }
         catch (StoreUnavailableException)
         {
-            // A place that stays costs its successor's turn, a fraction of a second.
+            // A leftover entry only delays the next candidate by one reservation, a fraction of a second.
         }
         finally
         {

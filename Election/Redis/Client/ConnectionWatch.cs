@@ -2,7 +2,9 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
-/// <summary>Somebody who has to know when the connection broke or came back. Called on the client's threads: no waiting.</summary>
+/// <summary>
+/// Is notified when the connection is lost or restored. The methods run on the client's threads and must not block.
+/// </summary>
 internal interface IConnectionListener
 {
     void ConnectionBroke();
@@ -11,8 +13,8 @@ internal interface IConnectionListener
 }
 
 /// <summary>
-/// Passes the events of one client to thousands of listeners. They are asked for when something happens: each is kept
-/// somewhere already, and need not be kept a second time.
+/// Forwards the connection events of one client to thousands of listeners. The listeners are enumerated for each event,
+/// because the store already tracks them and a second list would waste memory.
 /// </summary>
 internal sealed class ConnectionWatch : IDisposable
 {

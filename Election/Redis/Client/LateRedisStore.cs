@@ -3,11 +3,12 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Elects through a client that is made when it is first needed, and off the caller's thread: making it waits for the server, and may throw
-/// while that is away. A host starts all the same, and its nodes are followers until the server is there.
+/// A Redis store whose client is created on first use and off the caller's thread, because creating it blocks on the
+/// server and can throw while the server is unavailable. The host starts regardless, and its candidates are followers
+/// until the server is available.
 /// </summary>
-/// <param name="connect">Makes the client; called again after it threw.</param>
-/// <param name="open">Makes the store over it.</param>
+/// <param name="connect">Creates the client. It is called again after it throws.</param>
+/// <param name="open">Creates the store for the client.</param>
 /// <param name="confirmByReplicas">See <see cref="RedisStore"/>.</param>
 internal sealed class LateRedisStore(Func<IConnectionMultiplexer> connect, Func<IConnectionMultiplexer, RedisStore> open, int confirmByReplicas) : StoreBehind("redis")
 {
@@ -21,7 +22,7 @@ internal sealed class LateRedisStore(Func<IConnectionMultiplexer> connect, Func<
         Task<IElectionStore>? store;
         lock (_gate)
             store = _store;
-        // One that is still connecting has granted nothing.
+        // A store that is still connecting has not granted any lease.
         if (store is { IsCompletedSuccessfully: true })
             await (await store).DisposeAsync();
     }

@@ -5,19 +5,22 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
-/// <summary>The client for a connection string of the host's configuration: one for all its elections, made when it is first needed, and ended with the host.</summary>
+/// <summary>
+/// The client for a connection string in the host's configuration. It is shared by all of the host's elections, created
+/// on first use, and disposed with the host.
+/// </summary>
 internal sealed class NamedClient(string settings) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private IConnectionMultiplexer? _client;
 
-    /// <summary>Where the host has neither a client with that key nor such a connection string.</summary>
-    /// <exception cref="InvalidOperationException">It has none.</exception>
+    /// <summary>Looks up the connection string. Used if the host has no client with that service key.</summary>
+    /// <exception cref="InvalidOperationException">The connection string does not exist either.</exception>
     public static NamedClient Of(IServiceProvider services, string name) => new(
         services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
             $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {ForeignText.Name(name)} nor a connection string of that name (ConnectionStrings:NAME)."));
 
-    /// <summary>Waits for the server. Called again after it threw.</summary>
+    /// <summary>Connects to the server, blocking the caller. Can be called again after it throws.</summary>
     /// <exception cref="StoreUnavailableException">The client cannot connect.</exception>
     public IConnectionMultiplexer Connect()
     {

@@ -104,7 +104,7 @@ internal static class RedisErrors
         return exception switch
         {
             RedisServerException => Refused(exception.Message, options),
-            TimeoutException => $"did not respond within {limit}; check whether it is overloaded, stopped or cut off",
+            TimeoutException => $"did not respond within {limit}; check whether it is overloaded, stopped or unreachable",
             _ => $"cannot be used ({Quote(exception.Message, options)}); check the client's configuration",
         };
     }

@@ -5,7 +5,7 @@ namespace AspireElection.Stores.Redis;
 
 /// <summary>Sends the store's commands to the server that the client selects, or to one specific server.</summary>
 /// <param name="database">The database, without a key prefix.</param>
-/// <param name="keyPrefix">Is prepended to every key.</param>
+/// <param name="keyPrefix">The prefix for every key.</param>
 /// <param name="server">The server to use; null lets the client select it.</param>
 internal readonly struct RedisTarget(IDatabase database, string keyPrefix, IServer? server = null)
 {

@@ -1,14 +1,17 @@
 namespace AspireElection.Stores.Redis;
 
-/// <summary>What the server's clock shows at most, in µs since 1970. No trust depends on it: it only lets the server drop what nobody waits for any more.</summary>
+/// <summary>
+/// Estimates an upper bound of the server's clock, in microseconds since the Unix epoch. Safety does not depend on it:
+/// it only lets the server drop requests that the client has stopped waiting for.
+/// </summary>
 internal sealed class ServerClock(TimeProvider clock)
 {
     private long _ahead;
 
-    /// <summary>It showed no more than that when it served a request.</summary>
+    /// <summary>Records the time that the server reported for a request that was sent at the given timestamp.</summary>
     public void Hear(long microseconds, long sentAt) => Volatile.Write(ref _ahead, microseconds - (long)clock.GetElapsedTime(0, sentAt).TotalMicroseconds);
 
-    /// <summary>Some time after a timestamp; 0 before it was heard.</summary>
+    /// <summary>Returns the server time at an interval after a local timestamp, or 0 if it is not yet known.</summary>
     public long At(long timestamp, TimeSpan after) =>
         Volatile.Read(ref _ahead) is not 0 and var ahead ? ahead + (long)(clock.GetElapsedTime(0, timestamp) + after).TotalMicroseconds : 0;
 }

@@ -15,7 +15,7 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal sealed class ServerDiagnosis
 {
-    /// <summary>All stores of a client share one, so that failing elections do not flood the server.</summary>
+    /// <summary>All stores of a client share one instance, so that failing elections do not flood the server.</summary>
     private static readonly ConditionalWeakTable<IConnectionMultiplexer, ServerDiagnosis> Shared = [];
 
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(1);
@@ -36,7 +36,7 @@ internal sealed class ServerDiagnosis
     /// <param name="server">The server to connect to.</param>
     /// <param name="options">The client's options.</param>
     /// <param name="service">The service name if the server is a Sentinel; otherwise null.</param>
-    /// <param name="clock">Bounds each step.</param>
+    /// <param name="clock">The clock for the timeout of each step.</param>
     public static async Task<string?> RunAsync(
         EndPoint server, ConfigurationOptions options, string? service, TimeProvider clock)
     {

@@ -6,24 +6,29 @@ using StackExchange.Redis;
 namespace AspireElection.Fencing;
 
 /// <summary>
-/// Writes of a leader into Redis that are refused once a newer term has written: check and write are one script.
+/// Fenced writes to Redis: a leader's write is rejected once a newer term has written. The check and the write run
+/// atomically in one script.
 /// </summary>
 /// <remarks>
-/// The fence is the key <c>election:{name}:fence</c> of the database that is written to. It refuses a term when a newer
-/// one has written there, or has been granted where the election lives in that database, and an equal token of another
-/// holder. In a cluster the keys must share the hash tag <c>{name}</c> with it.
+/// The fence is the key <c>election:{name}:fence</c> in the target database. It rejects a term if a newer term has
+/// written to that database, or has been granted by an election that is stored in that database. It also rejects an
+/// equal token with a different holder. In a cluster, the keys must have the fence's hash tag, <c>{name}</c>.
 /// </remarks>
 public static class RedisFence
 {
-    /// <summary>Writes one value under a term.</summary>
-    /// <param name="database">Where to write; it need not be where the election lives.</param>
-    /// <param name="term">Under which term.</param>
-    /// <param name="key">What to write.</param>
+    /// <summary>Sets one key unless the term is stale.</summary>
+    /// <param name="database">The target database. It does not have to be the one that stores the election.</param>
+    /// <param name="term">The term that fences the write.</param>
+    /// <param name="key">The key to set.</param>
     /// <param name="value">The new value.</param>
-    /// <param name="expiry">How long it is kept, at least 1 ms; null for ever.</param>
-    /// <param name="cancellationToken">Ends the wait, not the write. The client may have no bound of its own.</param>
-    /// <exception cref="StaleTermException">The term is over; nothing was written.</exception>
-    /// <exception cref="RedisException">The server was not reached or refused; the write may have happened.</exception>
+    /// <param name="expiry">The time to live, at least 1 ms; null for no expiry.</param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait, not the write. The client may have no timeout of its own.
+    /// </param>
+    /// <exception cref="StaleTermException">The term is stale. Nothing was written.</exception>
+    /// <exception cref="RedisException">
+    /// The server was unreachable or returned an error. The write may have been applied.
+    /// </exception>
     public static Task SetAsync(
         IDatabase database,
         Term term,
@@ -33,14 +38,18 @@ public static class RedisFence
         CancellationToken cancellationToken = default) =>
         SetAsync(database, term, [KeyValuePair.Create(key, value)], expiry, cancellationToken);
 
-    /// <summary>Writes several values under a term, all or none.</summary>
-    /// <param name="database">Where to write; it need not be where the election lives.</param>
-    /// <param name="term">Under which term.</param>
-    /// <param name="entries">What to write; some thousands are many for one script.</param>
-    /// <param name="expiry">How long they are kept, at least 1 ms; null for ever.</param>
-    /// <param name="cancellationToken">Ends the wait, not the write. The client may have no bound of its own.</param>
-    /// <exception cref="StaleTermException">The term is over; nothing was written.</exception>
-    /// <exception cref="RedisException">The server was not reached or refused; the write may have happened.</exception>
+    /// <summary>Sets several keys atomically unless the term is stale.</summary>
+    /// <param name="database">The target database. It does not have to be the one that stores the election.</param>
+    /// <param name="term">The term that fences the write.</param>
+    /// <param name="entries">
+    /// The keys and values to set. They are written by one script, so avoid passing thousands.
+    /// </param>
+    /// <param name="expiry">The time to live, at least 1 ms; null for no expiry.</param>
+    /// <param name="cancellationToken">Cancels the wait, not the write. The client may have no timeout.</param>
+    /// <exception cref="StaleTermException">The term is stale. Nothing was written.</exception>
+    /// <exception cref="RedisException">
+    /// The server was unreachable or returned an error. The write may have been applied.
+    /// </exception>
     public static async Task SetAsync(
         IDatabase database,
         Term term,

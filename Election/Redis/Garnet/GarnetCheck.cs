@@ -61,7 +61,7 @@ internal sealed class GarnetCheck
             if (_probes.Count >= MaxRemembered)
                 _probes.Clear();
             probe = _probes[runId] = AtomicityProbe.RunAsync(_connection, key, _clock);
-            // Every caller may have been cancelled by the time the probe fails.
+            // Observe the exception, because every caller may have been canceled by the time the probe fails.
             _ = probe.ContinueWith(static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             return probe;
         }

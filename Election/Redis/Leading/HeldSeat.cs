@@ -1,11 +1,11 @@
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// A seat that was granted through this store. Its candidate renews at once when the connection breaks or comes back: the server behind it may
-/// have been restarted empty, or be another one.
+/// A lease that was acquired through this store. Its candidate renews immediately when the connection is lost or
+/// restored, because the server may have restarted without its data or been replaced.
 /// </summary>
-/// <param name="candidacy">Who holds it.</param>
-/// <param name="connection">With which its term ends; null: with its lease alone.</param>
+/// <param name="candidacy">The holder.</param>
+/// <param name="connection">The connection whose closing ends the term; null if only lease expiry ends it.</param>
 internal sealed class HeldSeat(Candidacy candidacy, LeaderConnection? connection) : IConnectionListener
 {
     public LeaderConnection? Connection => connection;

@@ -7,14 +7,19 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// A leader's own connection to the server, on which it only listens: while it is open the first in line sees that somebody does. When it closes, the
-/// term ends. Not one of the client's, which come back by themselves and tell of their end on the pool; and on a thread that nothing else can hold up.
+/// A leader's dedicated connection, used only for a subscription. The next candidate can see the subscriber while the
+/// connection is open, and the term ends when it closes.
 /// </summary>
+/// <remarks>
+/// The client's connections are unsuitable, because they reconnect automatically and report a disconnect on the thread
+/// pool. This connection is read on a dedicated thread, which other work cannot delay.
+/// </remarks>
 internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy candidacy) : IDisposable
 {
     /// <summary>
-    /// The system asks the server's so often whether the connection is open: a device on the way that forgets silent ones would close it towards the
-    /// server alone. Without an answer for half a lease it closes.
+    /// The TCP keep-alive interval and the limits of its retry count. Without keep-alives, a middlebox that drops idle
+    /// connections could close only the server's side. The connection closes after half a lease duration without a
+    /// response.
     /// </summary>
     private const int KeepAliveSeconds = 1, FewestTries = 3, MostTries = 100;
 
@@ -26,19 +31,21 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
     private volatile bool _listens;
     private volatile bool _hasClosed;
 
-    /// <summary>Whether the term has ended with it.</summary>
+    /// <summary>Whether the connection has closed and thereby ended the term.</summary>
     public bool HasClosed => _hasClosed;
 
     public void Begin() => new Thread(Run) { IsBackground = true, Name = "leader's connection" }.UnsafeStart();
 
-    /// <summary>The leader has ceased to lead.</summary>
+    /// <summary>Closes the connection after the leader has stepped down.</summary>
     public void Dispose()
     {
         _over.Set();
         Volatile.Read(ref _socket)?.Dispose();
     }
 
-    /// <summary>Nobody will see to the term any more: it ends before the connection does.</summary>
+    /// <summary>
+    /// Ends the term and then closes the connection. Used when the store can no longer maintain the term.
+    /// </summary>
     public void End()
     {
         EndTerm();
@@ -54,7 +61,8 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
         }
         catch (Exception)
         {
-            // Trust has ended; a listener of the user's threw when it was told. The process must not end with this thread.
+            // The term has already ended, and a user callback threw. An unhandled exception on this thread would
+            // terminate the process.
         }
     }
 
@@ -71,14 +79,16 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
                 return;
             }
 
-            // Nobody has seen it listen, so its lease decides.
+            // No other node has seen the subscription, so only lease expiry can end the term.
             if (!hasTold)
                 candidacy.CannotReplace(trouble);
             _over.Wait(candidacy.LeaseDuration);
         }
     }
 
-    /// <summary>Until the connection closes. Says what was wrong with it.</summary>
+    /// <summary>
+    /// Subscribes and blocks until the connection closes. Returns a description of the error, if any.
+    /// </summary>
     private string Listen()
     {
         try
@@ -90,13 +100,15 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
             var tries = Math.Clamp(candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, FewestTries, MostTries);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, (int)tries);
-            // A full fence: who disposes says so first and then looks for a socket, so that one of both sees the other.
+            // This must be a full fence. Dispose sets the flag and then reads the socket, so at least one thread sees
+            // the other's write.
             Interlocked.Exchange(ref _socket, socket);
             if (_over.IsSet)
                 return "";
             socket.Connect(server);
             using var stream = Secured(socket, server, settings);
-            // First, and answered: a server that is full, or wants a password, must not cost the term.
+            // Complete the handshake before subscribing, so that a server that is at its connection limit or requires a
+            // password does not end the term.
             stream.ReadTimeout = GreetingMilliseconds;
             stream.Write(Resp.Greeting(settings));
             if (Read(stream) is not ['+', ..] and var refusal)

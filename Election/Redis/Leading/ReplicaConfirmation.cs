@@ -6,12 +6,13 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Waits until every replica has what was written: whichever of them is promoted then shows the seat as taken.
+/// Waits until every replica has a write, so that whichever replica is promoted shows the lease as held.
 /// </summary>
 /// <remarks>
-/// WAIT only hurries the replicas; what they have is read from INFO. WAIT speaks of the last write of its own
-/// connection, and the client may have opened another one meanwhile, to a promoted server even: hence a write before it
-/// and the comparison of histories. All who ask at one time share a round, because a WAIT holds up whatever is behind it.
+/// WAIT only prompts the replicas to acknowledge; their offsets are read from INFO. WAIT covers the last write on its
+/// own connection, and the client may have reconnected in the meantime, even to a promoted server. Each round therefore
+/// writes before WAIT and compares replication IDs. Concurrent callers share a round, because WAIT blocks the commands
+/// behind it.
 /// </remarks>
 internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, int replicas) : IConnectionListener
 {
@@ -22,19 +23,21 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
     private Round? _next;
     private volatile string? _history;
 
-    /// <summary>One for all stores over one client: each election of a host has a store of its own.</summary>
+    /// <summary>Returns the instance that all stores of a client share. Each election has a separate store.</summary>
     public static ReplicaConfirmation Of(IConnectionMultiplexer connection, RedisCalls calls, TimeProvider clock, int replicas) =>
         Shared.GetValue(connection, static _ => new()).GetOrAdd(replicas, n => new ReplicaConfirmation(calls, clock, n));
 
-    /// <summary>The history that a write sent after this belongs to, unless the server is replaced meanwhile.</summary>
+    /// <summary>
+    /// Returns the replication ID that a subsequent write belongs to, unless the server is replaced first.
+    /// </summary>
     public async ValueTask<string> HistoryAsync(TimeSpan bound, CancellationToken cancellationToken) =>
         _history ??= (await calls.AskAsync(InfoAsync, bound, cancellationToken)).History;
 
-    /// <summary>Returns when all replicas have what the server has answered until now.</summary>
-    /// <param name="history">What <see cref="HistoryAsync"/> answered before the write.</param>
+    /// <summary>Completes when all replicas have every write that the server has acknowledged so far.</summary>
+    /// <param name="history">The result of <see cref="HistoryAsync"/> before the write.</param>
     /// <param name="bound">How long to wait.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="StoreUnavailableException">It is not known whether they have it.</exception>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="StoreUnavailableException">The writes could not be confirmed.</exception>
     public async ValueTask ConfirmAsync(string history, TimeSpan bound, CancellationToken cancellationToken)
     {
         Found found;
@@ -45,18 +48,18 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
         catch (TimeoutException exception)
         {
             throw calls.Unconfirmed(
-                string.Create(CultureInfo.InvariantCulture, $"did not say within {bound.TotalMilliseconds:0} ms what its replicas have"), exception);
+                string.Create(CultureInfo.InvariantCulture, $"did not report the offsets of its replicas within {bound.TotalMilliseconds:0} ms"), exception);
         }
 
         var (before, after) = found;
         _history = after.History;
         if (!after.IsPrimary || before.History != history || after.History != history)
-            throw calls.Unconfirmed("was restarted or replaced while its replicas were waited for; it is asked again");
+            throw calls.Unconfirmed("was restarted or replaced before its replicas confirmed a write; retrying");
         var have = after.CountAt(before.Offset);
         if (have < replicas || have < after.Replicas.Count)
         {
             throw calls.Unconfirmed(
-                $"wrote what only {have} of {Math.Max(replicas, after.Replicas.Count)} replicas have; "
+                $"replicated a write to only {have} of {Math.Max(replicas, after.Replicas.Count)} replicas; "
                 + "start the others, or correct ConfirmByReplicas");
         }
     }
@@ -65,7 +68,7 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
 
     public void ConnectionCameBack() => _history = null;
 
-    /// <summary>The next round that begins, because one under way may have begun before the write.</summary>
+    /// <summary>Joins the next round, because the current one may have started before the caller's write.</summary>
     private Task<Found> Join(TimeSpan bound)
     {
         Round round;
@@ -94,7 +97,7 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
             }
             catch (Exception exception)
             {
-                // Whoever waits for this round is told; the ones after it go on.
+                // Only the callers of this round fail. Later rounds still run.
                 round.Ended.SetException(exception);
                 _ = round.Ended.Task.Exception;
             }
@@ -109,7 +112,7 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
 
     private ValueTask<Found> AskAsync(TimeSpan bound)
     {
-        // Half of the bound is left for the answer's way. None at all would mean for ever to the server.
+        // Leave half of the timeout for the round trip. WAIT treats a timeout of 0 as infinite.
         var wait = Math.Max(1, (long)(bound.TotalMilliseconds / 2));
         return calls.AskAsync(
             async db =>
@@ -125,7 +128,9 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
             CancellationToken.None);
     }
 
-    /// <summary>By a script: a client without <c>allowAdmin</c>, as most are, refuses to send INFO itself.</summary>
+    /// <summary>
+    /// Runs INFO in a script, because a client without <c>allowAdmin</c> (the default) refuses to send it directly.
+    /// </summary>
     private static async Task<ReplicationState> InfoAsync(RedisTarget db) => ReplicationState.Parse(
         (string?)await db.ExecuteAsync("EVAL", "return redis.call('INFO', 'replication')", 0) ?? string.Empty);
 

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace AspireElection.Stores.Redis;
 
-/// <summary>What a server says of its replication: the section <c>replication</c> of INFO.</summary>
-/// <param name="IsPrimary">Whether it takes writes.</param>
-/// <param name="History">Name of the history that its data are part of; a promotion and a restart begin a new one.</param>
-/// <param name="Offset">How far its own history has come.</param>
-/// <param name="Replicas">How far each replica has come; one that is still being loaded is none yet.</param>
+/// <summary>The <c>replication</c> section of a server's INFO response.</summary>
+/// <param name="IsPrimary">Whether the server accepts writes.</param>
+/// <param name="History">The replication ID of its data set. A promotion or a restart creates a new one.</param>
+/// <param name="Offset">The server's own replication offset.</param>
+/// <param name="Replicas">The offset of each replica, excluding replicas that are still synchronizing.</param>
 internal sealed record ReplicationState(bool IsPrimary, string History, long Offset, IReadOnlyList<long> Replicas)
 {
     public static ReplicationState Parse(string info)

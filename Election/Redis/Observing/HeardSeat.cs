@@ -2,7 +2,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Redis;
 
-/// <summary>The newest that was heard of a seat. Messages and answers come over two connections, in any order.</summary>
+/// <summary>
+/// The latest known state of a lease. Messages and responses arrive on two connections, in any order.
+/// </summary>
 internal sealed class HeardSeat(TimeProvider clock)
 {
     private SeatState? _state;
@@ -18,9 +20,12 @@ internal sealed class HeardSeat(TimeProvider clock)
         }
     }
 
-    /// <summary>Keeps what was heard just now, unless something newer was heard before.</summary>
-    /// <param name="state">What was heard.</param>
-    /// <param name="askedAt">When an answer was asked for: whatever was heard before is older. The least value for a message.</param>
+    /// <summary>Stores a state that was just received, unless a newer one is already stored.</summary>
+    /// <param name="state">The received state.</param>
+    /// <param name="askedAt">
+    /// When the request was sent, or <see cref="long.MinValue"/> for a published message. Anything received before that
+    /// time is older.
+    /// </param>
     public bool Hear(SeatState state, long askedAt)
     {
         var now = clock.GetTimestamp();
@@ -28,7 +33,8 @@ internal sealed class HeardSeat(TimeProvider clock)
         {
             if (_state is { } last && _heardAt >= askedAt && IsOlder(state, last))
                 return false;
-            // Who lines up is told in no message: an answer that overtook this one knows the line better.
+            // Joining the queue publishes no message, so a response that overtook this message has the more recent
+            // queue.
             if (askedAt == long.MinValue && _state is { } answer && (state.Token, state.Number) == (answer.Token, answer.Number))
                 state = state with { Waiting = answer.Waiting, Line = answer.Line };
             (_state, _heardAt, _endsAt) = (state, now, now + state.Left.ToTicksOf(clock));
@@ -36,7 +42,10 @@ internal sealed class HeardSeat(TimeProvider clock)
         }
     }
 
-    /// <summary>A server without any term was wiped: what was heard before is void, however high its numbers.</summary>
+    /// <summary>
+    /// A state without a token is never older: it means that the server lost its data, which invalidates all earlier
+    /// states.
+    /// </summary>
     private static bool IsOlder(SeatState state, SeatState last) =>
         state.Token > 0 && (state.Token, state.Number).CompareTo((last.Token, last.Number)) < 0;
 }

@@ -3,16 +3,20 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
-/// <summary>
-/// Watches one seat: looks once, then is told of each change. It looks again only when it was told nothing until the
-/// end that it was last told, as when a leader died and nobody follows it. It goes on while this process leads and hears
-/// mostly itself: another's term over a wiped server is heard of here, long before the next renewal is refused.
-/// </summary>
+/// <summary>Observes one election: reads the lease once and then follows the published changes.</summary>
+/// <remarks>
+/// It reads again only if no message arrives before the last known expiry, for example when the leader died without a
+/// successor. It keeps running while this process leads: if the server loses its data and grants another term, the
+/// watch sees that long before the next renewal is rejected.
+/// </remarks>
 internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : SeatWatch(seat, calls.Clock), IConnectionListener
 {
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
 
-    /// <summary>Those in line try right after the end; their success is told, and need not be looked for.</summary>
+    /// <summary>
+    /// Waiting candidates try right after expiry and publish their success, so the watch waits this long before it
+    /// polls.
+    /// </summary>
     private static readonly TimeSpan Turnover = TimeSpan.FromMilliseconds(50);
 
     private readonly HeardSeat _heard = new(calls.Clock);
@@ -24,7 +28,7 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
 
     private RedisChannel News => RedisKeys.News(calls.ChannelPrefix(Seat.Election));
 
-    /// <summary>What is told while the connection is down is lost.</summary>
+    /// <summary>Fails the watch, because messages that are published while the connection is down are lost.</summary>
     public void ConnectionBroke()
     {
         _broken = true;
@@ -33,7 +37,7 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
 
     public void ConnectionCameBack()
     {
-        // The break before it has ended this watch.
+        // The preceding disconnect has already ended this watch.
     }
 
     protected override async ValueTask<long> LookAsync(bool woken)
@@ -57,7 +61,9 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
         _ => calls.Clock.After(Quiet),
     };
 
-    /// <summary>A lost answer is waited for as long as any: what is told meanwhile must not wait behind it.</summary>
+    /// <summary>
+    /// Runs a request that a message can interrupt, so that an update does not wait for a lost response to time out.
+    /// </summary>
     private async ValueTask AskAsync(Func<CancellationToken, ValueTask> ask)
     {
         var cut = BeginRequest();
@@ -68,7 +74,7 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
         }
         catch (OperationCanceledException) when (_news)
         {
-            // It was told instead.
+            // A message delivered the state instead.
         }
     }
 

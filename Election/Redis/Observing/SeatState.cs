@@ -9,18 +9,20 @@ internal enum SeatKind
     Held,
 }
 
-/// <summary>The seat as scripts answer and messages tell it: what <c>state()</c> of <c>Seat.lua</c> lists.</summary>
-/// <param name="Kind">Free, reserved for a successor, or held.</param>
-/// <param name="Left">How long it stays so when nothing happens; zero when free.</param>
-/// <param name="Token">Token of the term that holds the seat, or of the last one; 0 when there was none.</param>
-/// <param name="Holder">Who holds it or for whom it is reserved, as <c>node#incarnation</c>.</param>
+/// <summary>
+/// The state of a lease in script results and published messages, as produced by <c>state()</c> in <c>Lease.lua</c>.
+/// </summary>
+/// <param name="Kind">Whether the lease is free, reserved for a successor, or held.</param>
+/// <param name="Left">The time until the lease or reservation expires; zero if the lease is free.</param>
+/// <param name="Token">The token of the current or last term; 0 if there has been none.</param>
+/// <param name="Holder">The holder or the designated successor, as <c>node#incarnation</c>.</param>
 /// <param name="Address">The last leader's address, or null.</param>
 /// <param name="Since">When the last term was granted, by the server's clock.</param>
-/// <param name="Lease">The lease of the last term; zero when there was none.</param>
-/// <param name="Released">Token of the last term that was given back.</param>
-/// <param name="Number">Number of the last message.</param>
-/// <param name="Waiting">How many stand in line.</param>
-/// <param name="Line">The first of them.</param>
+/// <param name="Lease">The lease duration of the last term; zero if there has been none.</param>
+/// <param name="Released">The token of the last term that was released.</param>
+/// <param name="Number">The sequence number of the last message.</param>
+/// <param name="Waiting">The number of candidates in the queue.</param>
+/// <param name="Line">The first few candidates in the queue.</param>
 internal sealed record SeatState(
     SeatKind Kind,
     TimeSpan Left,
@@ -36,13 +38,13 @@ internal sealed record SeatState(
 {
     private const int FixedFields = 10;
 
-    /// <summary>Whether the last term is known to have been given back rather than cut off.</summary>
+    /// <summary>Whether the last term is known to have been released rather than lost.</summary>
     public bool WasReleased => Token > 0 && Released == Token;
 
-    /// <param name="fields">An answer, or a message.</param>
+    /// <param name="fields">The fields of a script result or a message.</param>
     /// <param name="last">
-    /// What was heard before: a renewal changes nothing but the end, and ten thousand elections hear three thousand a
-    /// second. What is the same is kept instead of a copy of it.
+    /// The previous state, whose strings are reused if they are unchanged. A renewal changes only the expiry, and
+    /// 10,000 elections receive 3,000 renewals per second.
     /// </param>
     public static SeatState Parse(string[] fields, SeatState? last = null)
     {
@@ -60,13 +62,14 @@ internal sealed record SeatState(
             fields.Length == FixedFields ? [] : fields[FixedFields..]);
     }
 
-    /// <summary>Null for what is no message of this store: anybody may publish on the channel.</summary>
+    /// <summary>Returns null if the message is not from this store. Any client can publish on the channel.</summary>
     public static SeatState? FromMessage(string? message, SeatState? last) =>
         message?.Split('\n') is { Length: >= FixedFields } fields ? Parse(fields, last) : null;
 
     /// <summary>
-    /// How many of the waiting try before <paramref name="candidate"/>. One who is not among the first tries somewhere
-    /// behind those who were before it when it last asked; all at one place would be a rush once the first are dead.
+    /// Returns how many waiters try before <paramref name="candidate"/>. Candidates that are not in the head of the
+    /// queue are spread out behind their last known rank. With equal ranks, they would stampede if the first waiters
+    /// are dead.
     /// </summary>
     public int RankOf(string candidate, int whenAsked)
     {
@@ -75,7 +78,7 @@ internal sealed record SeatState(
             return rank;
         var before = Math.Max(Line.Length, whenAsked);
         var behind = (uint)Math.Max(1, Waiting - before);
-        // Not the hash of the runtime: that is another one in each process, and a simulation could not be replayed.
+        // The runtime's string hash differs between processes, which would make simulations impossible to replay.
         return before + (int)(candidate.Aggregate(0u, static (hash, letter) => (hash * 31) + letter) % behind);
     }
 
@@ -87,14 +90,14 @@ internal sealed record SeatState(
         return new Sighting(new Leader(id.NodeId, id.Incarnation, Address, Token, Since), endsAt);
     }
 
-    /// <summary>Node ids hold no <c>#</c>; an incarnation may.</summary>
+    /// <summary>Parses <c>node#incarnation</c>. A node ID cannot contain <c>#</c>, but an incarnation can.</summary>
     public static CandidateId Candidate(string name)
     {
         var end = name.IndexOf('#', StringComparison.Ordinal);
         return end < 0 ? new CandidateId(name, string.Empty) : new CandidateId(name[..end], name[(end + 1)..]);
     }
 
-    /// <summary>A lease as the server counts it.</summary>
+    /// <summary>Rounds a lease duration up to the whole milliseconds that the server uses.</summary>
     public static long Milliseconds(TimeSpan lease) => (long)Math.Ceiling(lease.TotalMilliseconds);
 
     private static string Kept(string text, string? last) => text == last ? last : text;

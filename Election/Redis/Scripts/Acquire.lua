@@ -1,48 +1,50 @@
--- Takes the seat for a candidate, or puts it in line and answers with what it has to wait for.
--- known: terms that the candidate has seen and whose end has not come; the seat is taken from them only if the
---   release of each, or that of a later term in the same life of the data, is on record here: a wiped store hands out
---   a seat that somebody still trusts in. That a later term was given back to this candidate is no such record: it may
---   have been granted by a request from before the wipe, to somebody who knew nothing.
--- orphan: the token of a term of this very incarnation whose grant nobody heard of. It is named, so that the late
---   copy of an abandoned request cannot take the seat from a newer term of the same candidate.
--- latest: the server's time in microseconds after which nobody waits for the answer; 0 where that is not known. A server
---   that stood still serves what was given up long ago, and such a term would keep everybody out for a lease.
+-- Acquires the lease for a candidate, or adds the candidate to the queue and returns the state that it must wait for.
+-- known_tokens: the unexpired terms that the candidate has seen. A server that lost its data would grant a lease that
+--   another node still trusts, so each of these terms must be recorded as released, either itself or through a later
+--   term since the last data loss. It is not enough that a later term was handed over to this candidate: that term may
+--   have been granted to a request from before the data loss, whose sender knew nothing of the earlier term.
+-- orphan: the token of a term of this incarnation whose grant response was lost. It is named explicitly, so that a
+--   delayed copy of an abandoned request cannot replace a newer term of the same candidate.
+-- deadline: the server time in microseconds after which the client no longer waits for the result, or 0 if unknown. A
+--   stalled server executes requests that were abandoned long ago, and such a term would block every candidate for a
+--   lease duration.
 -- verified: the run IDs of the Garnet processes that are known to run scripts atomically.
-local priority, lease, seen, known, orphan, address = ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8]
-local latest, now = tonumber(ARGV[9]), microseconds()
-if latest > 0 and now > latest then return {'late'} end
+local priority, lease_ms, highest_seen = ARGV[3], ARGV[4], ARGV[5]
+local known_tokens, orphan, address = ARGV[6], ARGV[7], ARGV[8]
+local deadline, now = tonumber(ARGV[9]), microseconds()
+if deadline > 0 and now > deadline then return {'late'} end
 local unverified = unverified_garnet(ARGV[10] or '')
 if unverified then return {'unverified', unverified} end
 
-local held = redis.call('GET', seat)
-local mine = held == 'reserved:' .. me or (orphan ~= '0' and held == orphan .. ':' .. me)
-local released = tonumber(redis.call('HGET', term, 'released') or '0')
-local first = tonumber(redis.call('HGET', term, 'first') or '0')
-local over = true
-for number in string.gmatch(known, '%d+') do
+local current = redis.call('GET', lease_key)
+local is_own = current == 'reserved:' .. candidate or (orphan ~= '0' and current == orphan .. ':' .. candidate)
+local released = tonumber(redis.call('HGET', term_key, 'released') or '0')
+local first = tonumber(redis.call('HGET', term_key, 'first') or '0')
+local known_terms_ended = true
+for number in string.gmatch(known_tokens, '%d+') do
   local token = tonumber(number)
-  if released ~= token and not (first <= token and released > token) then over = false end
+  if released ~= token and not (first <= token and released > token) then known_terms_ended = false end
 end
-if over and (mine or not held) then
-  -- Two records of the last token: either of them may have been evicted.
-  local stored = tonumber(redis.call('HGET', term, 'token') or '0')
+if known_terms_ended and (is_own or not current) then
+  -- The last token is stored in two keys, because either may have been evicted.
+  local stored = tonumber(redis.call('HGET', term_key, 'token') or '0')
   local fenced = tonumber(string.match(redis.call('GET', fence) or '', '^%d+') or '0')
-  local token = whole(math.max(stored + 1, fenced + 1, tonumber(seen) + 1, tonumber(orphan) + 1, now))
-  if mine then redis.call('DEL', seat) end
+  local token = format_int(math.max(stored + 1, fenced + 1, tonumber(highest_seen) + 1, tonumber(orphan) + 1, now))
+  if is_own then redis.call('DEL', lease_key) end
   -- SET NX fails only if the server interleaves scripts. The candidate then waits like any other.
-  if redis.call('SET', seat, token .. ':' .. me, 'NX', 'PX', lease) then
-    local since = whole(math.floor(now / 1000))
-    redis.call('HSET', term, 'token', token, 'address', address, 'since', since, 'lease', lease)
-    redis.call('HSETNX', term, 'first', token)
-    redis.call('ZREM', line, me)
+  if redis.call('SET', lease_key, token .. ':' .. candidate, 'NX', 'PX', lease_ms) then
+    local since = format_int(math.floor(now / 1000))
+    redis.call('HSET', term_key, 'token', token, 'address', address, 'since', since, 'lease', lease_ms)
+    redis.call('HSETNX', term_key, 'first', token)
+    redis.call('ZREM', queue_key, candidate)
     -- The grant itself fences off earlier terms, before the new leader's first write.
-    redis.call('SET', fence, token .. ':' .. me)
-    tell()
+    redis.call('SET', fence, token .. ':' .. candidate)
+    publish_state()
     return {'granted', token, (stored > 0 and released == stored) and 'released' or ''}
   end
 end
 
--- A seat without an end (somebody ran PERSIST on it) would never be free again.
-if held and redis.call('PTTL', seat) < 0 then redis.call('PEXPIRE', seat, lease) end
-redis.call('ZADD', line, -tonumber(priority), me)
-return {whole(redis.call('ZRANK', line, me)), whole(now), unpack(state())}
+-- A lease without an expiry, for example after a manual PERSIST, would never become free.
+if current and redis.call('PTTL', lease_key) < 0 then redis.call('PEXPIRE', lease_key, lease_ms) end
+redis.call('ZADD', queue_key, -tonumber(priority), candidate)
+return {format_int(redis.call('ZRANK', queue_key, candidate)), format_int(now), unpack(state())}

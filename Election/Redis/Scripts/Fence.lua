@@ -1,6 +1,6 @@
--- Whether a write of a term is admitted; put in front of each script that writes under a term. The holder counts as
--- well: over a wiped store two terms could be given one number.
-local function admitted(fence, token, holder)
+-- The fencing check, prepended to every script that writes under a term. It also compares the holder, because two terms
+-- could get the same token after the server loses its data.
+local function pass_fence(fence, token, holder)
   local last = redis.call('GET', fence)
   if last then
     local newest, writer = string.match(last, '^(%d+):(.*)$')

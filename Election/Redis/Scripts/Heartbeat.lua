@@ -1,36 +1,41 @@
--- Joins or says that the member is still here; answers with all members, or where they are many and not all are wanted
--- with the first in rank, the leader and the member itself: answering everybody with everybody would be n * n rows a lease.
--- A member that stands in line says so with the same request: whoever was dropped from the line while its connection was
--- broken is in it again.
+-- Registers a member or records its heartbeat, and returns all members. If there are many and the caller did not
+-- request all, it returns only the highest-ranked members, the leader and the caller, which avoids sending n * n rows
+-- per lease duration.
+-- The heartbeat of a waiting member also restores its queue entry, which may have been dropped while the member was
+-- disconnected.
 local members, ranks = KEYS[5], KEYS[6]
-local priority, role, seen, address, stands = ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
-local most, all, observes = tonumber(ARGV[8]), ARGV[9] == '1', ARGV[10] == '1'
+local priority, role, member_term, address, is_waiting = ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
+local head_size, wants_all, is_observer = tonumber(ARGV[8]), ARGV[9] == '1', ARGV[10] == '1'
 
-local now = whole(math.floor(microseconds() / 1000))
-local before = redis.call('HGET', members, me)
-local joined = before and string.match(before, '^%d+') or now
-redis.call('HSET', members, me, table.concat({joined, now, role, priority, seen, address}, '\n'))
--- Observers have no rank: they would hide who may lead.
-if observes then redis.call('ZREM', ranks, me) else redis.call('ZADD', ranks, -tonumber(priority), me) end
--- It may have been granted the seat, or its turn, while this request was on its way.
-local held = redis.call('GET', seat)
-local holder = held and string.match(held, '^[^:]*:(.*)$')
-if stands == '1' and holder ~= me then redis.call('ZADD', line, -tonumber(priority), me) end
+local now = format_int(math.floor(microseconds() / 1000))
+local previous = redis.call('HGET', members, candidate)
+local joined = previous and string.match(previous, '^%d+') or now
+redis.call('HSET', members, candidate, table.concat({joined, now, role, priority, member_term, address}, '\n'))
+-- Observers are not ranked, because they would displace members that can lead from the response.
+if is_observer then
+  redis.call('ZREM', ranks, candidate)
+else
+  redis.call('ZADD', ranks, -tonumber(priority), candidate)
+end
+-- The lease may have been granted to or reserved for the member while this request was in flight.
+local current = redis.call('GET', lease_key)
+local holder = current and string.match(current, '^[^:]*:(.*)$')
+if is_waiting == '1' and holder ~= candidate then redis.call('ZADD', queue_key, -tonumber(priority), candidate) end
 
 local count = redis.call('HLEN', members)
-if all or count <= most then return {count, 1, redis.call('HGETALL', members)} end
-local names = redis.call('ZRANGE', ranks, 0, most - 1)
-local first, told = #names, 0
-names[#names + 1] = me
+if wants_all or count <= head_size then return {count, 1, redis.call('HGETALL', members)} end
+local names = redis.call('ZRANGE', ranks, 0, head_size - 1)
+local ranked, head_count = #names, 0
+names[#names + 1] = candidate
 if holder then names[#names + 1] = holder end
 local rows = {}
 for i, record in ipairs(redis.call('HMGET', members, unpack(names))) do
   if record then
     rows[#rows + 1] = names[i]
     rows[#rows + 1] = record
-    if i <= first then told = told + 1 end
+    if i <= ranked then head_count = head_count + 1 end
   else
     redis.call('ZREM', ranks, names[i])
   end
 end
-return {count, 0, rows, told, first < most and 1 or 0}
+return {count, 0, rows, head_count, ranked < head_size and 1 or 0}

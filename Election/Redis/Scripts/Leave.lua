@@ -1,4 +1,4 @@
--- A member leaves the list and the line.
-redis.call('HDEL', KEYS[5], me)
-redis.call('ZREM', KEYS[6], me)
+-- Removes a member from the member list and the queue.
+redis.call('HDEL', KEYS[5], candidate)
+redis.call('ZREM', KEYS[6], candidate)
 return withdraw()

@@ -1,4 +1,4 @@
--- Takes the silent off the list and out of the line.
+-- Removes members without a recent heartbeat from the member list and the queue.
 local members, ranks = KEYS[5], KEYS[6]
 local timeout = tonumber(ARGV[3])
 
@@ -6,11 +6,11 @@ local now = microseconds() / 1000
 local all = redis.call('HGETALL', members)
 local removed = 0
 for i = 1, #all, 2 do
-  local heard = tonumber(string.match(all[i + 1], '^%d+\n(%d+)') or '0')
-  if now - heard > timeout then
+  local last_heartbeat = tonumber(string.match(all[i + 1], '^%d+\n(%d+)') or '0')
+  if now - last_heartbeat > timeout then
     redis.call('HDEL', members, all[i])
     redis.call('ZREM', ranks, all[i])
-    redis.call('ZREM', line, all[i])
+    redis.call('ZREM', queue_key, all[i])
     removed = removed + 1
   end
 end

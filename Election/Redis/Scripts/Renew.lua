@@ -1,7 +1,7 @@
--- Keeps the seat for another lease and tells the new end, from which everybody else plans.
-local token, lease = ARGV[3], ARGV[4]
+-- Extends the lease and publishes its new expiry, from which the other nodes schedule their next attempt.
+local token, lease_ms = ARGV[3], ARGV[4]
 
-if redis.call('GET', seat) ~= token .. ':' .. me then return 0 end
-redis.call('PEXPIRE', seat, lease)
-tell()
+if redis.call('GET', lease_key) ~= token .. ':' .. candidate then return 0 end
+redis.call('PEXPIRE', lease_key, lease_ms)
+publish_state()
 return 1

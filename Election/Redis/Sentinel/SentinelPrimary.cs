@@ -14,7 +14,10 @@ internal sealed class SentinelPrimary
 {
     private static readonly ConditionalWeakTable<IConnectionMultiplexer, SentinelPrimary> Shared = [];
 
-    /// <summary>Longer than an old primary accepts writes. Not forever, because re-created Sentinels restart at epoch 0.</summary>
+    /// <summary>
+    /// How long an epoch is remembered. It is longer than an old primary accepts writes, but finite, because re-created
+    /// Sentinels restart at epoch 0.
+    /// </summary>
     private static readonly TimeSpan EpochMemory = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();

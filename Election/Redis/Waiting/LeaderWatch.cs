@@ -3,17 +3,20 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// While its candidate is the first in line it asks the server whether the leader's own connection is open, and has the seat given back when that
-/// has closed. The others in line ask nothing.
+/// While its candidate is first in the queue, polls whether the leader's dedicated connection is open, and releases the
+/// lease once it has closed. The other waiters do not poll.
 /// </summary>
-/// <param name="calls">To the server.</param>
-/// <param name="candidacy">Who waits.</param>
-/// <param name="seat">What was last heard of the seat.</param>
+/// <param name="calls">Sends the requests.</param>
+/// <param name="candidacy">The waiting candidate.</param>
+/// <param name="seat">Returns the latest known state of the lease.</param>
 internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<SeatState?> seat)
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>What a leader has to notice the end of its connection: only the second look that finds it closed counts.</summary>
+    /// <summary>
+    /// The time that a leader has to notice that its connection closed. Only a second poll that finds it closed
+    /// triggers the failover.
+    /// </summary>
     private static readonly TimeSpan Second = TimeSpan.FromMilliseconds(50);
 
     private readonly string _me = candidacy.Id.ToString();
@@ -24,7 +27,7 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
     private bool _isLeft;
     private bool _hasTold;
 
-    /// <summary>Never disposed, because it may be cancelled in the moment in which the server answers.</summary>
+    /// <summary>Never disposed, because it may be canceled just as a response arrives.</summary>
     private CancellationTokenSource Ending { get; } = new();
 
     public void Begin() => _ = RunAsync(Ending.Token);
@@ -46,7 +49,7 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
         }
         catch (OperationCanceledException)
         {
-            // The wait in line is over.
+            // The candidate has left the queue.
         }
     }
 
@@ -68,7 +71,7 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
         }
         catch (StoreUnavailableException trouble)
         {
-            // Who was not answered has seen nothing: also a connection that was closed before is looked at twice anew.
+            // A failed poll observed nothing, so the connection must again be seen closed twice.
             _closed = false;
             if (!_hasTold)
                 candidacy.CannotReplace(trouble.Message);

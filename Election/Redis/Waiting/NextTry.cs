@@ -3,38 +3,39 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// When a candidate in line asks for the seat again, from all that it was told. Answers and messages come over two
-/// connections and on several threads: each is weighed as a whole, or the answer before a message would undo what the
-/// message said.
+/// Decides when a queued candidate next tries to acquire the lease. Responses and messages arrive on two connections
+/// and several threads, so each is applied atomically. Otherwise an earlier response could undo a later message.
 /// </summary>
 internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
 {
-    /// <summary>The server counts whole milliseconds.</summary>
+    /// <summary>The resolution of key expiry on the server.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
 
     private readonly HeardSeat _heard = new(clock);
     private readonly string _me = candidacy.Id.ToString();
 
-    // The first try puts the candidate in line, whatever it has heard before.
+    // The first attempt is always immediate, because it adds the candidate to the queue.
     private bool _now = true;
     private Refusal _refused;
     private int _rank;
     private long _orphan;
     private long _knownUntil;
 
-    /// <summary>Which seat was not given because of a term that somebody may still trust in.</summary>
+    /// <summary>
+    /// The kind of available lease that was denied because another node may still trust an earlier term.
+    /// </summary>
     private enum Refusal
     {
         None,
 
-        /// <summary>A free one: that of a server that may have lost its data.</summary>
+        /// <summary>The lease was free, but the server may have lost its data.</summary>
         Free,
 
-        /// <summary>One that is reserved for this very candidate, or held by its orphan.</summary>
+        /// <summary>The lease was reserved for this candidate, or held by its orphaned term.</summary>
         Own,
     }
 
-    /// <summary>What was last heard of the seat.</summary>
+    /// <summary>The latest known state of the lease.</summary>
     public SeatState? Seat => _heard.Newest.State;
 
     public Prospect Prospect
@@ -56,10 +57,11 @@ internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
 
     private TimeSpan Slot => TimeSpan.FromMilliseconds(Math.Clamp(candidacy.LeaseDuration.TotalMilliseconds / 50, 2, 5));
 
-    /// <summary>It is asked for now: what was told until here is used up.</summary>
+    /// <summary>Starts an attempt, which consumes the notifications received so far.</summary>
     /// <returns>
-    /// The terms that somebody may still trust in. Which of them the server does not remember it alone knows, so it is asked again after the first end.
-    /// And a term of this very candidate whose grant it never heard of; 0 when there is none.
+    /// The tokens of the terms that another node may still trust, and the token of this candidate's orphaned term (one
+    /// whose grant it never received), or 0. Only the server knows which of the terms it has forgotten, so a denied
+    /// attempt is retried when the first of them expires.
     /// </returns>
     public (long[] Known, long Orphan) Begin()
     {
@@ -72,18 +74,21 @@ internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
         }
     }
 
-    /// <summary>It is this candidate's turn, or nobody knows what it was not told.</summary>
+    /// <summary>
+    /// Makes the next attempt immediate, because the lease is reserved for this candidate or messages may have been
+    /// missed.
+    /// </summary>
     public void Now()
     {
         lock (this)
             _now = true;
     }
 
-    /// <summary>The seat was asked for and not given.</summary>
-    /// <param name="state">The seat instead.</param>
-    /// <param name="askedAt">When it was asked for.</param>
-    /// <param name="orphan">The orphan that was named.</param>
-    /// <param name="rank">How many stand before.</param>
+    /// <summary>Records an attempt that did not acquire the lease.</summary>
+    /// <param name="state">The state of the lease in the response.</param>
+    /// <param name="askedAt">When the request was sent.</param>
+    /// <param name="orphan">The orphaned token that the request named.</param>
+    /// <param name="rank">The number of waiters ahead of this candidate.</param>
     public void Refused(SeatState state, long askedAt, long orphan, int rank)
     {
         lock (this)
@@ -98,19 +103,19 @@ internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
         }
     }
 
-    /// <summary>A message came; true when the wait has to look at its instant again.</summary>
+    /// <summary>Applies a published state. Returns true if the waiter must wake up to recompute its due time.</summary>
     public bool Told(SeatState state)
     {
         lock (this)
         {
-            // A renewal only moves the instant away, and the wait looks at it in slices anyway.
+            // A renewal only postpones the due time, which the waiter rechecks periodically anyway.
             return Hear(state, long.MinValue, Refusal.None) && (state.Kind != SeatKind.Held || _now);
         }
     }
 
     private bool Hear(SeatState state, long askedAt, Refusal refused)
     {
-        // What is older than the news refuses nothing any more.
+        // A rejection that is older than the latest message no longer applies.
         if (!_heard.Hear(state, askedAt))
             return false;
         _refused = refused;
@@ -119,10 +124,12 @@ internal sealed class NextTry(TimeProvider clock, Candidacy candidacy)
             candidacy.Saw(state.ToSighting(endsAt));
         if (state.Holder == _me)
         {
-            // Reserved for this candidate; or held by it, although no grant ever arrived: that term is its orphan.
+            // The lease is reserved for this candidate, or held by it although no grant arrived. The latter is an
+            // orphaned term.
             if (state.Kind == SeatKind.Held)
                 _orphan = state.Token;
-            // Unless it was just refused: until the term ends that somebody may still trust in.
+            // Try immediately, unless that was just denied. In that case, wait for the term that another node may still
+            // trust to expire.
             _now |= refused != Refusal.Own;
         }
 

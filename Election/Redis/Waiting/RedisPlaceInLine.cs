@@ -5,9 +5,9 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// How a follower waits on Redis. It asks once, which puts it in line, and then waits to be told: that it is its
-/// turn, or how long the seat stays taken. It asks again only when it was told so, when the end that it was last told
-/// has come, or when its connection came back.
+/// A candidate's wait for the lease in Redis. The first attempt adds it to the queue, and messages then report a
+/// reservation for it or the lease's new expiry. It tries again only when it is notified, when the last reported expiry
+/// passes, or when its connection is restored.
 /// </summary>
 internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, ReplicaConfirmation? confirmation, Candidacy candidacy)
     : IPlaceInLine, IConnectionListener
@@ -19,7 +19,9 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
     private LeaderWatch? _leaderWatch;
     private bool _wasLate;
 
-    /// <summary>The seat is asked for on the very thread that heard of the turn.</summary>
+    /// <summary>
+    /// Resumes the waiter inline, so the thread that receives the reservation sends the acquire request.
+    /// </summary>
     public Wake Wake { get; } = new(clock, candidacy.LeaseDuration / 10, onTheSpot: true);
 
     private RedisChannel News => RedisKeys.News(calls.ChannelPrefix(candidacy.Election));
@@ -31,7 +33,7 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         if (candidacy.ReplacesDisconnected)
             _leaderWatch = new LeaderWatch(calls, candidacy, () => _next.Seat);
         _leaderWatch?.Begin();
-        // First: a message to somebody in line who does not listen yet would count him among the dead.
+        // Subscribe before joining the queue, because a waiter without a subscription is considered dead.
         await calls.SubscribeAsync(News, HearNews, _bound, cancellationToken);
         await calls.SubscribeAsync(Turn, HearTurn, _bound, cancellationToken);
     }
@@ -56,7 +58,8 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         _wasLate = answer is ["late"];
         if (_wasLate)
         {
-            // It was answered in time: the server's clock has jumped, or it is another server.
+            // The server rejected the request as late although the response was on time, so its clock jumped or it was
+            // replaced.
             _next.Now();
             return null;
         }
@@ -69,7 +72,8 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
             return null;
         }
 
-        // A refusal tells the time; a token is never below it.
+        // The second field is the server time in a rejection, and the token in a grant. A token is never below the
+        // server time.
         calls.ServerClock.Hear(long.Parse(answer[1], CultureInfo.InvariantCulture), sentAt);
         if (GrantedTerm(answer) is { } term)
         {
@@ -91,12 +95,18 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         _ = UnsubscribeAsync(end);
     }
 
-    /// <summary>The attempt at the end last told fails then, and says so; a connection that comes back before costs nothing.</summary>
+    /// <summary>
+    /// Does nothing. The attempt at the last known expiry fails and reports the error, unless the connection is
+    /// restored first.
+    /// </summary>
     public void ConnectionBroke()
     {
     }
 
-    /// <summary>Messages may have been missed, and a release meanwhile took this candidate for dead.</summary>
+    /// <summary>
+    /// Retries immediately, because messages may have been missed and a release may have dropped this candidate as
+    /// dead.
+    /// </summary>
     public void ConnectionCameBack()
     {
         _reconnected = true;
@@ -105,9 +115,9 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
     }
 
     /// <summary>
-    /// The client subscribes again by itself, once: where the server refused that, nobody in this process would hear of a
-    /// turn any more, and each leader would go on making way for a better candidate that takes no seat. A failure here
-    /// ends the wait, and the next campaign begins it anew.
+    /// Subscribes again after a reconnect, because the client tries that only once. If the server rejected it, this
+    /// process would miss every reservation, and leaders would keep yielding to a better candidate that never acquires
+    /// the lease. A failure here ends the wait, and the next campaign subscribes again.
     /// </summary>
     private async ValueTask ListenAnewAsync(CancellationToken cancellationToken)
     {
@@ -116,7 +126,10 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         await calls.SubscribeAsync(Turn, HearTurn, _bound, cancellationToken);
     }
 
-    /// <summary>After the grant was told. Without one at once: the next campaign of this candidate subscribes to the same channels.</summary>
+    /// <summary>
+    /// Unsubscribes after a grant has been delivered, or immediately if there is none, because the candidate's next
+    /// campaign subscribes to the same channels.
+    /// </summary>
     private async Task UnsubscribeAsync(WaitEnd end)
     {
         if (end == WaitEnd.Granted)
@@ -125,7 +138,9 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         calls.Unsubscribe(Turn, HearTurn);
     }
 
-    /// <summary>An unconfirmed term leads nobody; it is given back, so that it keeps nobody out for a lease.</summary>
+    /// <summary>
+    /// Waits for the replicas. An unconfirmed term is released, so that it does not block others for a lease duration.
+    /// </summary>
     private async ValueTask ConfirmAsync(Term term, string history, CancellationToken cancellationToken)
     {
         var confirmed = false;
@@ -157,7 +172,9 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         ? new Term(candidacy.Election, candidacy.Id, long.Parse(answer[1], CultureInfo.InvariantCulture))
         : null;
 
-    /// <summary>A grant that comes when nobody waits for it any more must not keep the seat from others for a lease.</summary>
+    /// <summary>
+    /// Releases a grant that arrives after the wait has ended, so that it does not block others for a lease duration.
+    /// </summary>
     private void GiveBack(RedisResult late)
     {
         if (GrantedTerm((string[])late!) is { } term)
@@ -173,8 +190,8 @@ internal sealed class RedisPlaceInLine(RedisCalls calls, TimeProvider clock, Rep
         }
         catch (StoreUnavailableException)
         {
-            // Nobody listens on this candidate's channel any more, so that no turn is lost to it; what it holds by
-            // mistake ends with its lease.
+            // The candidate unsubscribes from its channel, so no reservation is wasted on it. A lease that it still
+            // holds expires.
         }
     }
 }

@@ -3,7 +3,7 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Stores;
 
-/// <summary>When a candidate in line asks a Redis server again: its answers and messages come in any order.</summary>
+/// <summary>When a queued candidate retries on Redis, given that responses and messages arrive in any order.</summary>
 public sealed class NextTryTests
 {
     private static readonly CandidateId s_me = new("me", "1");
@@ -17,12 +17,12 @@ public sealed class NextTryTests
     {
         var candidacy = new Candidacy("election", s_me, TimeSpan.FromSeconds(10));
         _next = new NextTry(_clock, candidacy);
-        // Somebody may trust in this term, whatever the server says now.
+        // Another node may still trust this term, regardless of what the server reports now.
         candidacy.Saw(new Sighting(new Leader("other", "2", null, 5, default), s_trust.Ticks));
     }
 
     [Fact]
-    public void Whose_own_reservation_was_refused_waits_for_the_end_of_what_may_be_trusted_in()
+    public void A_candidate_denied_its_own_reservation_waits_until_the_trusted_term_expires()
     {
         _next.Begin();
         _next.Refused(Seat(SeatKind.Reserved, s_me.ToString(), 1), _clock.Now, 0, 0);
@@ -30,7 +30,7 @@ public sealed class NextTryTests
     }
 
     [Fact]
-    public void A_message_that_the_refusal_overtook_takes_nobody_out_of_the_line()
+    public void A_message_overtaken_by_a_rejection_does_not_remove_waiters_from_the_queue()
     {
         var granted = Seat(SeatKind.Held, "other#2", 1) with { Waiting = 0, Line = [] };
         _next.Begin();
@@ -40,7 +40,7 @@ public sealed class NextTryTests
     }
 
     [Fact]
-    public void A_turn_that_is_told_after_the_refusal_is_taken_at_once()
+    public void A_reservation_published_after_a_rejection_is_used_immediately()
     {
         _next.Begin();
         _next.Refused(Seat(SeatKind.Reserved, s_me.ToString(), 1), _clock.Now, 0, 0);
@@ -51,7 +51,7 @@ public sealed class NextTryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_refusal_that_is_older_than_the_news_says_nothing(bool own)
+    public void A_rejection_older_than_the_latest_message_is_ignored(bool own)
     {
         _next.Begin();
         Assert.True(_next.Told(Seat(SeatKind.Reserved, "next#1", 2)));
@@ -60,7 +60,7 @@ public sealed class NextTryTests
     }
 
     [Fact]
-    public void News_that_are_older_than_the_refusal_do_not_take_it_back()
+    public void A_message_older_than_a_rejection_does_not_undo_it()
     {
         _next.Begin();
         _next.Refused(Seat(SeatKind.Reserved, s_me.ToString(), 2), _clock.Now, 0, 0);

@@ -4,7 +4,7 @@ using k8s.LeaderElection.ResourceLock;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>The elector of KubernetesClient: a candidate of another make, on a client of its own.</summary>
+/// <summary>Runs KubernetesClient's own leader elector, on a dedicated client, as a competing implementation.</summary>
 internal sealed class ForeignElector : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ending = new();
@@ -13,12 +13,12 @@ internal sealed class ForeignElector : IAsyncDisposable
     private readonly Task _running;
     private volatile bool _leads;
 
-    /// <param name="client">Is disposed with it.</param>
-    /// <param name="space">The Lease's namespace.</param>
-    /// <param name="lease">Its name.</param>
-    /// <param name="identity">What it calls itself.</param>
-    /// <param name="duration">How long a silent leader keeps the Lease; whole seconds.</param>
-    /// <param name="changed">Told when it begins and when it stops to lead.</param>
+    /// <param name="client">The client, which is disposed with the elector.</param>
+    /// <param name="space">The namespace of the Lease.</param>
+    /// <param name="lease">The name of the Lease.</param>
+    /// <param name="identity">The elector's holder identity.</param>
+    /// <param name="duration">The lease duration, in whole seconds.</param>
+    /// <param name="changed">Called when the elector starts or stops leading.</param>
     public ForeignElector(IKubernetes client, string space, string lease, string identity, TimeSpan duration, Action<bool>? changed = null)
     {
         _client = client;
@@ -41,10 +41,10 @@ internal sealed class ForeignElector : IAsyncDisposable
 
     public bool Leads => _leads;
 
-    /// <summary>Whom it takes for the leader.</summary>
+    /// <summary>The leader that this elector last observed.</summary>
     public string? Leader => _elector.GetLeader();
 
-    /// <summary>It stops without giving the Lease back.</summary>
+    /// <summary>Stops the elector without releasing the Lease.</summary>
     public async ValueTask DisposeAsync()
     {
         await _ending.CancelAsync();
@@ -61,7 +61,7 @@ internal sealed class ForeignElector : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The end of the test.
+            // The elector was disposed.
         }
     }
 }

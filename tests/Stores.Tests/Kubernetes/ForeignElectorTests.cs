@@ -3,23 +3,23 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>An election is the same one for the elector of KubernetesClient, whichever leads first.</summary>
+/// <summary>This library and KubernetesClient's elector compete in the same election, whichever leads first.</summary>
 public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFacts(server)
 {
     private static readonly TimeSpan s_lease = TestLeases.Short;
 
     [Fact]
-    public async Task A_foreign_leader_is_respected_and_shown_and_followed_after_its_lease()
+    public async Task A_foreign_leader_is_reported_as_leader_and_replaced_only_after_its_lease_expires()
     {
         await using var foreign = Foreign("their-node");
         await Until(() => foreign.Leads, "the foreign elector leads");
         await using var ours = Candidate("our-node", s_lease);
         await ours.StartAsync();
-        await Until(() => ours.Leader is { NodeId: "their-node", Address: null }, "it is shown");
+        await Until(() => ours.Leader is { NodeId: "their-node", Address: null }, "the foreign leader is reported");
         var seen = ours.Leader!.Term;
-        // For more than its lease: it renews.
+        // Wait longer than the lease duration, so that the foreign leader has to renew.
         await Task.Delay(s_lease * 1.1);
-        Assert.False(ours.IsLeader, "two lead");
+        Assert.False(ours.IsLeader, "There are two leaders.");
         Assert.True(foreign.Leads);
 
         var stopped = BootClock.Instance.GetTimestamp();
@@ -29,7 +29,7 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
         Assert.True(DateTime.UtcNow - renewed >= s_lease, "The lease was acquired before the foreign leader's last renewal expired.");
         if (TimingBounds.Enforced)
             Assert.InRange(BootClock.Instance.GetElapsedTime(stopped), s_lease * 0.85, s_lease + TimeSpan.FromSeconds(1));
-        Assert.True(ours.Leader!.Term > seen, "the token is above what the foreign leader was shown with");
+        Assert.True(ours.Leader!.Term > seen, "The new token must exceed the one reported for the foreign leader.");
         var lease = await LeaseAsync();
         Assert.Equal(1, lease!.Spec.LeaseTransitions);
         Assert.Equal((int)s_lease.TotalSeconds, lease.Spec.LeaseDurationSeconds);
@@ -37,15 +37,15 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
     }
 
     [Fact]
-    public async Task A_leader_of_ours_is_respected_and_shown_and_gives_the_lease_back()
+    public async Task A_foreign_elector_respects_our_leader_and_takes_over_after_it_releases_the_lease()
     {
         await using var ours = Candidate("our-node", s_lease);
         await ours.StartAsync();
         await ours.UntilLeadingAsync().WaitAsync(Bound);
         await using var foreign = Foreign("their-node");
-        await Until(() => foreign.Leader?.StartsWith("our-node_", StringComparison.Ordinal) == true, "the foreign elector shows who leads");
+        await Until(() => foreign.Leader?.StartsWith("our-node_", StringComparison.Ordinal) == true, "the foreign elector reports our leader");
         await Task.Delay(s_lease * 1.1);
-        Assert.False(foreign.Leads, "two lead");
+        Assert.False(foreign.Leads, "There are two leaders.");
         Assert.True(ours.IsLeader);
 
         var released = BootClock.Instance.GetTimestamp();
@@ -58,7 +58,7 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
     }
 
     [Fact]
-    public async Task Electors_of_both_makes_never_lead_side_by_side()
+    public async Task Our_candidate_and_a_foreign_elector_never_lead_at_the_same_time()
     {
         var (leading, most, gate) = (0, 0, new Lock());
         void Changed(bool leads)
@@ -81,7 +81,7 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
             });
             await using var ours = new Candidate(Election, Store(), options);
             await ours.StartAsync();
-            await Until(() => Volatile.Read(ref leading) > 0, "somebody leads");
+            await Until(() => Volatile.Read(ref leading) > 0, "a leader is elected");
             await ours.StopAsync();
             await Until(() => theirs.Leads, "the foreign elector leads after ours");
         }

@@ -3,12 +3,12 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>Those who wait ask little, and are quick all the same.</summary>
+/// <summary>Idle nodes send few requests, yet handovers are fast.</summary>
 public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output) : KubernetesFacts(server)
 {
     [Fact]
     [FullTier]
-    public async Task An_idle_follower_sends_one_request_a_lease_and_a_leader_one_a_renewal()
+    public async Task An_idle_follower_sends_one_request_per_lease_duration_and_a_leader_one_per_renewal()
     {
         var lease = TimeSpan.FromSeconds(2);
         await using var ofLeader = new CountingProxy(Server.Port);
@@ -18,10 +18,10 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
         await leader.UntilLeadingAsync().WaitAsync(Bound);
         await using var follower = Candidate("follower", lease, Store(ofFollower.Port));
         await follower.StartAsync();
-        await Until(() => follower.Members.Count == 2 && leader.Members.Count == 2 && follower.Leader is not null, "it follows");
-        // Its second heartbeat comes at a random instant of its period.
+        await Until(() => follower.Members.Count == 2 && leader.Members.Count == 2 && follower.Leader is not null, "both nodes know the members and the leader");
+        // The follower's second heartbeat is sent at a random point in its interval.
         await Task.Delay(lease);
-        // A machine that stalls makes both look once more. What they do at rest shows in one window of six.
+        // A stall on the test machine causes extra reads, so one of up to six windows has to show the idle rate.
         var (idle, leading) = (double.MaxValue, double.MaxValue);
         for (var window = 0; window < 6 && (idle > 1.25 || leading > 3.25); window++)
         {
@@ -29,17 +29,17 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
             await Task.Delay(lease * 4);
             var leases = BootClock.Instance.GetElapsedTime(started) / lease;
             (idle, leading) = ((ofFollower.Trips - before) / leases, (ofLeader.Trips - beforeLeading) / leases);
-            output.WriteLine($"in {leases:0.00} leases: the follower {idle:0.00} a lease, the leader {leading:0.00}");
+            output.WriteLine($"Requests per lease duration, over {leases:0.00}: follower {idle:0.00}, leader {leading:0.00}");
         }
 
-        Assert.True(idle <= 1.25, $"{idle:0.00} requests of a follower a lease");
-        Assert.True(leading <= 3.25, $"{leading:0.00} requests of a leader a lease, in which it renews three times");
+        Assert.True(idle <= 1.25, $"The follower sent {idle:0.00} requests per lease duration.");
+        Assert.True(leading <= 3.25, $"The leader sent {leading:0.00} requests per lease duration, but renews only three times.");
         Assert.True(leader.IsLeader);
     }
 
     [Fact]
     [FullTier]
-    public async Task A_leader_that_sends_no_heartbeats_is_there_for_the_others_and_hears_of_them()
+    public async Task A_leader_that_skips_heartbeats_stays_listed_and_still_sees_member_changes()
     {
         var lease = TestLeases.Short;
         await using var leader = Candidate("leader", lease);
@@ -47,18 +47,18 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
         await leader.UntilLeadingAsync().WaitAsync(Bound);
         await using var first = Candidate("first", lease);
         await first.StartAsync();
-        await Until(() => leader.Members.Count == 2 && first.Members.Count == 2, "both are there");
+        await Until(() => leader.Members.Count == 2 && first.Members.Count == 2, "both nodes list two members");
         for (var beat = 0; beat < 2; beat++)
         {
             var (seen, heard) = (BeatOf("leader", first), BeatOf("first", leader));
-            await Until(() => BeatOf("leader", first) > seen && BeatOf("first", leader) > heard, "each hears of the other");
+            await Until(() => BeatOf("leader", first) > seen && BeatOf("first", leader) > heard, "each node sees a newer heartbeat of the other");
         }
 
         await using var second = Candidate("second", lease);
         await second.StartAsync();
-        await Until(() => leader.Members.Count == 3, "the leader hears of a third");
+        await Until(() => leader.Members.Count == 3, "the leader sees the third member");
         await first.StopAsync();
-        await Until(() => leader.Members.Count == 2, "the leader hears that one has left");
+        await Until(() => leader.Members.Count == 2, "the leader sees that a member has left");
         Assert.True(leader.IsLeader);
 
         static DateTimeOffset? BeatOf(string node, Candidate seenBy) => seenBy.Members.FirstOrDefault(m => m.Id.NodeId == node)?.LastHeartbeat;
@@ -66,7 +66,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
 
     [Fact]
     [FullTier]
-    public async Task The_next_in_line_is_granted_the_seat_within_50_ms_of_its_release()
+    public async Task The_next_candidate_acquires_the_lease_within_50_ms_of_its_release()
     {
         var (one, two) = (Store(), Store());
         var held = await one.AcquireAsync(Stand("node-0"), default).AsTask().WaitAsync(Bound);
@@ -84,7 +84,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
 
         times.Sort();
         output.WriteLine($"median {times[times.Count / 2]:0.0} ms, {times[0]:0.0} to {times[^1]:0.0} ms");
-        // On a machine that tests keep busy the quickest tell what the store needs.
+        // Other tests load the machine, so the fastest samples best reflect the store's own latency.
         Assert.InRange(times[5], 0, 50);
     }
 }

@@ -5,7 +5,10 @@ using k8s;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>The conformance suite on a real API server. All that an election leaves there is its Leases: without them it has lost its data.</summary>
+/// <summary>
+/// Runs the conformance suite on a real API server. An election stores nothing but Leases, so deleting them simulates
+/// data loss.
+/// </summary>
 public sealed class KubernetesConformance(KubernetesServer server) : StoreConformance<KubernetesStore>, IClassFixture<KubernetesServer>
 {
     private string _space = "";

@@ -6,7 +6,7 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>What the tests on a real API server have in common; each has a namespace of its own.</summary>
+/// <summary>The base class for tests on a real API server. Each test has a separate namespace.</summary>
 [Collection(SharedKubernetes.Name)]
 public abstract class KubernetesFacts(KubernetesServer server) : StoreFacts("night-run")
 {
@@ -36,7 +36,7 @@ public abstract class KubernetesFacts(KubernetesServer server) : StoreFacts("nig
     protected async Task<V1Lease?> LeaseAsync(string? name = null) =>
         (await Client.CoordinationV1.ListNamespacedLeaseAsync(Space, fieldSelector: $"metadata.name={name ?? Election}")).Items.SingleOrDefault();
 
-    /// <summary>Gives the user <c>worker</c> the rights of a role in this namespace.</summary>
+    /// <summary>Grants the user <c>worker</c> a role in the test's namespace.</summary>
     protected async Task GrantAsync(V1Role role)
     {
         await Client.RbacAuthorizationV1.CreateNamespacedRoleAsync(role, Space);
@@ -51,5 +51,5 @@ public abstract class KubernetesFacts(KubernetesServer server) : StoreFacts("nig
 
     protected async Task UntilInLineAsync(int count) => await Until(
         async () => (await LeaseAsync(LeaseNames.Members(Election)))?.Metadata.Annotations?.Count(a => a.Key.Contains("/w.", StringComparison.Ordinal)) == count,
-        $"{count} stand in line");
+        $"{count} candidates are in the queue");
 }

@@ -4,14 +4,14 @@ using AspireElection.Stores.Kubernetes;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>Any name of an election is one of a Lease, and can be read back from it.</summary>
+/// <summary>Every election name maps to a valid Lease name, and can be decoded from it.</summary>
 public sealed partial class LeaseNamesTests
 {
     [Theory]
     [InlineData("night-run", "night-run")]
     [InlineData("shop.night-run", "shop.night-run")]
     [InlineData("Night_Run", "x--night-run-40140")]
-    public void What_Kubernetes_takes_stays_as_it_is(string election, string lease) => Assert.Equal(lease, LeaseNames.Seat(election));
+    public void A_valid_lease_name_is_kept_and_an_invalid_one_is_encoded(string election, string lease) => Assert.Equal(lease, LeaseNames.Seat(election));
 
     [Theory]
     [MemberData(nameof(OddNames.All), MemberType = typeof(OddNames))]
@@ -20,7 +20,7 @@ public sealed partial class LeaseNamesTests
     [InlineData("run.members")]
     [InlineData("run.ledger")]
     [InlineData("a--b")]
-    public void Every_name_is_read_back(string election)
+    public void Every_election_name_maps_to_valid_lease_names_and_round_trips(string election)
     {
         foreach (var name in (string[])[LeaseNames.Seat(election), LeaseNames.Members(election), LeaseNames.Ledger(election)])
         {
@@ -31,7 +31,7 @@ public sealed partial class LeaseNamesTests
         Assert.Equal(election, Read(LeaseNames.Seat(election)));
     }
 
-    /// <summary>As the remarks of <see cref="LeaseNames"/> say.</summary>
+    /// <summary>Decodes a Lease name according to the remarks of <see cref="LeaseNames"/>.</summary>
     private static string Read(string lease)
     {
         if (!lease.StartsWith("x--", StringComparison.Ordinal))

@@ -56,7 +56,7 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
         await GrantAsync(new V1Role { Metadata = new V1ObjectMeta { Name = "no-watch" }, Rules = [rule] });
         using var client = new k8s.Kubernetes(Server.Configuration("worker", Space));
         var store = Store(client);
-        var expected = $"does not let this node watch leases in namespace '{Space}'";
+        var expected = $"does not allow this node to watch leases in namespace '{Space}'";
         // The authorizer learns of a new role asynchronously.
         await Until(
             async () => await FailAsync(store) is { RightIsMissing: true } error &&

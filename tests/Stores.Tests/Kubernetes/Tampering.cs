@@ -2,9 +2,9 @@ using System.Net;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>Stands between a client and the API server: changes a request, or answers in its place.</summary>
-/// <param name="answer">Null passes the request on, as it has left it.</param>
-/// <param name="change">Changes the server's answer.</param>
+/// <summary>Intercepts requests to the API server, to modify them or to respond in the server's place.</summary>
+/// <param name="answer">Returns a response, or null to forward the request, which it may have modified.</param>
+/// <param name="change">Modifies the server's response.</param>
 internal sealed class Tampering(
     Func<HttpRequestMessage, HttpResponseMessage?> answer, Func<HttpRequestMessage, HttpResponseMessage, HttpResponseMessage>? change = null) : DelegatingHandler
 {

@@ -7,14 +7,16 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>Watches end, servers are busy, rights are missing: what is no fault of the election's must not become one.</summary>
+/// <summary>
+/// Elections tolerate watches that end, busy servers, expired credentials and edits by other clients.
+/// </summary>
 public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(server)
 {
-    /// <summary>What a server says once it has forgotten the version from which to watch.</summary>
+    /// <summary>The event that a server sends when the version to watch from has expired.</summary>
     private const string TooOld =
         """{"type":"ERROR","object":{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"too old resource version: 1 (200)","reason":"Expired","code":410}}""" + "\n";
 
-    /// <summary>How far a watch is, which some servers and proxies say unasked, before it ends.</summary>
+    /// <summary>A progress event, which some servers and proxies send unrequested before a watch ends.</summary>
     private const string Bookmark =
         """{"type":"BOOKMARK","object":{"kind":"Lease","apiVersion":"coordination.k8s.io/v1","metadata":{"resourceVersion":"999999999"},"spec":{}}}""" + "\n";
 
@@ -22,7 +24,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
     [InlineData("")]
     [InlineData(TooOld)]
     [InlineData(Bookmark)]
-    public async Task Watches_that_end_or_tell_nothing_of_the_lease_are_followed_by_others(string told)
+    public async Task A_watch_that_ends_without_a_lease_event_is_restarted(string told)
     {
         var watches = 0;
         using var tampered = Tampered(request =>
@@ -42,15 +44,15 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
         Assert.True(await sightings.MoveNextAsync());
         Assert.Equal("node-1", sightings.Current.Leader?.NodeId);
         var news = sightings.MoveNextAsync().AsTask();
-        await Until(() => Volatile.Read(ref watches) > 3, "the fourth watch");
-        Assert.False(news.IsCompleted || waiting.IsCompleted, "nothing has happened to the seat");
+        await Until(() => Volatile.Read(ref watches) > 3, "the fourth watch starts");
+        Assert.False(news.IsCompleted || waiting.IsCompleted, "A change was reported although the lease did not change.");
         await one.ReleaseAsync(held.Term, default);
         await waiting.WaitAsync(Bound);
         Assert.True(await news.WaitAsync(Bound));
     }
 
     [Fact]
-    public async Task A_busy_server_is_asked_again_within_the_bound()
+    public async Task A_request_to_a_busy_server_is_retried_within_the_timeout()
     {
         var refused = 0;
         using var tampered = Tampered(request => Tampering.IsWatch(request) || Interlocked.Increment(ref refused) % 3 == 0 ? null
@@ -66,7 +68,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
     }
 
     [Fact]
-    public async Task A_write_whose_answer_was_lost_is_no_second_leader_and_reclaimed()
+    public async Task A_lease_is_reclaimed_by_its_holder_if_the_response_to_the_write_was_lost()
     {
         var lost = false;
         using var tampered = Tampered(_ => null, (request, answer) =>
@@ -83,7 +85,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
     }
 
     [Fact]
-    public async Task A_token_that_has_expired_is_read_again()
+    public async Task An_expired_service_account_token_is_reloaded_from_its_file()
     {
         var file = Path.GetTempFileName();
         await File.WriteAllTextAsync(file, "expired");
@@ -102,7 +104,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
     }
 
     [Fact]
-    public async Task A_holder_taken_out_by_hand_keeps_the_seat_for_its_lease()
+    public async Task A_lease_whose_holder_was_removed_manually_is_not_granted_before_it_expires()
     {
         var held = await Store().AcquireAsync(Stand("node-1", TestLeases.ForDirectCalls), default).AsTask().WaitAsync(Bound);
         var patch = new V1Patch("""{"spec":{"holderIdentity":""}}""", V1Patch.PatchType.MergePatch);
@@ -112,7 +114,7 @@ public sealed class TroubleTests(KubernetesServer server) : KubernetesFacts(serv
     }
 
     [Fact]
-    public async Task Labels_and_annotations_of_others_stay()
+    public async Task Metadata_set_by_other_clients_is_preserved()
     {
         var lease = new V1Lease { Metadata = new V1ObjectMeta { Name = Election, Labels = new Dictionary<string, string> { ["team"] = "a" } }, Spec = new V1LeaseSpec() };
         await Client.CoordinationV1.CreateNamespacedLeaseAsync(lease, Space);

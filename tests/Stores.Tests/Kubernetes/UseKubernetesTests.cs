@@ -5,13 +5,13 @@ using AspireElection.Tests.Core;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>Elections in Kubernetes as a user adds them to a host.</summary>
+/// <summary>Tests <c>UseKubernetes</c> on a host, as an application would call it.</summary>
 public sealed class UseKubernetesTests(KubernetesServer server) : KubernetesFacts(server)
 {
     [Fact]
-    public Task Hosts_that_say_where_it_is_follow_each_other() =>
+    public Task Hosts_configured_with_options_hand_over_leadership() =>
         TwoHosts.FollowEachOtherAsync(election => election.UseKubernetes(new KubernetesOptions(Server.Configuration(space: Space))));
 
     [Fact]
-    public Task Hosts_with_a_client_of_their_own_follow_each_other() => TwoHosts.FollowEachOtherAsync(election => election.UseKubernetes(_ => Client, Space));
+    public Task Hosts_configured_with_an_existing_client_hand_over_leadership() => TwoHosts.FollowEachOtherAsync(election => election.UseKubernetes(_ => Client, Space));
 }

@@ -6,7 +6,9 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>Workers with exactly the rights that <c>deploy/kubernetes/role.yaml</c> grants, and one without them.</summary>
+/// <summary>
+/// Runs workers with exactly the permissions that <c>deploy/kubernetes/role.yaml</c> grants, and without them.
+/// </summary>
 public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(server)
 {
     private static readonly TimeSpan s_startup = TimeSpan.FromMinutes(1);
@@ -20,7 +22,7 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     }
 
     [Fact]
-    public async Task The_rights_of_the_role_are_enough()
+    public async Task The_permissions_of_the_shipped_role_are_sufficient()
     {
         var objects = await KubernetesYaml.LoadAllFromFileAsync(Path.Combine(SourceFolder.Root, "deploy", "kubernetes", "role.yaml"));
         var (role, binding) = (objects.OfType<V1Role>().Single(), objects.OfType<V1RoleBinding>().Single());
@@ -40,14 +42,14 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
         await using var first = await WorkerInProcess.StartAsync(Flags("n1"));
         await first.LeadsAsync();
         await using var second = await WorkerInProcess.StartAsync(Flags("n2"));
-        await Wait.UntilAsync(async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members");
-        await Wait.UntilAsync(async () => (await second.JsonAsync("/jobs")).GetArrayLength() > 0, "what the jobs did is read");
+        await Wait.UntilAsync(async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members are listed");
+        await Wait.UntilAsync(async () => (await second.JsonAsync("/jobs")).GetArrayLength() > 0, "the job states are listed");
         await first.StopAsync();
         await second.LeadsAsync();
     }
 
     [Fact, FullTier]
-    public async Task A_leader_of_this_machine_that_is_killed_is_replaced_before_its_lease_ends()
+    public async Task A_killed_leader_on_the_same_machine_is_replaced_before_its_lease_expires()
     {
         await using var first = new WorkerProcess(Flags("n1", "admin", "60s"));
         await Wait.UntilAsync(() => first.BecameLeader, "the first leads", within: s_startup);
@@ -58,11 +60,11 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     }
 
     [Fact]
-    public async Task A_missing_right_ends_the_start_with_one_line()
+    public async Task A_missing_permission_fails_startup_with_a_one_line_error()
     {
         await using var worker = new WorkerProcess(Flags("n1"));
         Assert.Equal(2, await worker.EndAsync());
-        Assert.StartsWith($"kubernetes https://127.0.0.1:{Server.Port} does not let this node create, list, watch, patch leases in namespace '{Space}'", worker.Errors[^1]);
+        Assert.StartsWith($"kubernetes https://127.0.0.1:{Server.Port} does not allow this node to create, list, watch, patch leases in namespace '{Space}'", worker.Errors[^1]);
         Assert.EndsWith("; grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes/role.yaml", worker.Errors[^1]);
     }
 

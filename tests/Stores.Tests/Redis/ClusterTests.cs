@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Three primaries of a Redis Cluster, and elections all over them.</summary>
+/// <summary>Runs elections across the three primaries of a Redis Cluster.</summary>
 public sealed class ClusterTests : IAsyncLifetime
 {
     private const int Slots = 16384;
@@ -43,7 +43,7 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Each_release_finds_the_one_who_waits_and_nodes_of_an_earlier_version_are_told_too()
+    public async Task A_release_notifies_the_waiter_in_every_slot_and_also_publishes_on_the_unrouted_channel()
     {
         using var one = await ConnectionMultiplexer.ConnectAsync(Settings);
         using var two = await ConnectionMultiplexer.ConnectAsync(Settings);
@@ -56,7 +56,7 @@ public sealed class ClusterTests : IAsyncLifetime
             var election = $"cluster-{i}";
             var held = await first.AcquireAsync(Stand(election, "node-1"), CancellationToken.None).AsTask().WaitAsync(Bound);
             var waiting = second.AcquireAsync(Stand(election, "node-2"), CancellationToken.None).AsTask();
-            await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{election}}}:line") == 1, "it stands in line");
+            await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{election}}}:line") == 1, "the follower is in the queue");
             var released = BootClock.Instance.GetTimestamp();
             await first.ReleaseAsync(held.Term, CancellationToken.None);
             var next = await waiting.WaitAsync(Bound);
@@ -90,7 +90,7 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_leader_ends_with_its_connection_on_whichever_server_its_seat_is()
+    public async Task A_disconnected_leader_is_replaced_whichever_server_holds_its_lease()
     {
         using var two = await ConnectionMultiplexer.ConnectAsync(Settings);
         await using var second = new RedisStore(two, BootClock.Instance);
@@ -112,7 +112,7 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_slot_that_moves_and_a_primary_that_dies_take_no_term_from_its_holder_and_keep_nobody_from_the_seat()
+    public async Task A_term_and_its_handover_survive_a_slot_migration_and_a_primary_failover()
     {
         const string Election = "moving";
         using var one = await ConnectionMultiplexer.ConnectAsync(Settings);
@@ -122,7 +122,7 @@ public sealed class ClusterTests : IAsyncLifetime
         var lease = TimeSpan.FromSeconds(25);
         var held = (await first.AcquireAsync(Stand(Election, "node-1", lease), CancellationToken.None).AsTask().WaitAsync(Bound)).Term;
         var waiting = CampaignAsync();
-        await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{Election}}}:line") == 1, "it stands in line");
+        await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{Election}}}:line") == 1, "the follower is in the queue");
 
         var slot = one.GetHashSlot($"{{{Election}}}");
         var from = _servers[slot * 3 / Slots];
@@ -167,7 +167,7 @@ public sealed class ClusterTests : IAsyncLifetime
 
         async Task<RenewAnswer> RenewAsync()
         {
-            // Each client learns by itself where the slot is now.
+            // Each client discovers the slot's new server independently.
             var answer = default(RenewAnswer);
             await Wait.UntilAsync(async () =>
             {
@@ -180,12 +180,12 @@ public sealed class ClusterTests : IAsyncLifetime
                 {
                     return false;
                 }
-            }, "the renewal is answered", within: lease);
+            }, "the server responds to the renewal", within: lease);
             return answer;
         }
     }
 
-    /// <summary>As a cluster's own tool moves one.</summary>
+    /// <summary>Migrates a slot with the same steps as Redis's own cluster tool.</summary>
     private async Task MoveAsync(int slot, RedisServer from, RedisServer to)
     {
         using var source = await ConnectAsync(from);

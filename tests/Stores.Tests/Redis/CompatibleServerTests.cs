@@ -2,7 +2,7 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Valkey and Garnet. The third tier runs the whole conformance suite on both.</summary>
+/// <summary>Tests Valkey and Garnet. The third tier runs the whole conformance suite on both.</summary>
 public sealed class CompatibleServerTests : RespServerTests
 {
     [Fact]

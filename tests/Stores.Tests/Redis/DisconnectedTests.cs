@@ -6,7 +6,10 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A leader that ends with its own connection to the server: who may replace it before its lease, and who asks for that.</summary>
+/// <summary>
+/// Failover on disconnect: when a leader whose dedicated connection closed is replaced before its lease expires, and
+/// which waiter polls for that.
+/// </summary>
 public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper output) : RedisTests(server)
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
@@ -45,7 +48,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task A_leader_whose_connection_is_ended_stops_believing_at_once_and_the_next_one_leads()
+    public async Task A_leader_whose_connection_is_closed_steps_down_immediately_and_is_replaced()
     {
         await using var one = new Candidate(Election, await StoreAsync(), Options("node-1"));
         var held = await one.UntilLeadingAsync().WaitAsync(Bound);
@@ -64,12 +67,12 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task A_second_one_within_the_lease_waits_for_its_end()
+    public async Task A_second_disconnect_within_one_lease_duration_does_not_trigger_a_failover()
     {
         var store = await StoreAsync();
         for (var node = 1; node <= 2; node++)
         {
-            // Its process is gone: nobody gives the seat back.
+            // The leader behaves like a dead process and never releases the lease.
             var dead = await Acquire(store, Stand($"node-{node}", ends: true));
             var waiting = Campaign(store, Stand($"next-{node}", ends: true));
             await UntilSeenConnectedAsync(dead.Term.Token);
@@ -82,9 +85,9 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task A_leader_that_was_never_seen_connected_is_left_alone()
+    public async Task A_leader_that_was_never_seen_connected_is_not_replaced_early()
     {
-        // As one of an earlier version, or where it is switched off.
+        // The leader behaves like one that runs an earlier version or has the option disabled.
         var leader = await ConnectAsync();
         await Acquire(Store(leader), Stand("node-1", ends: false));
         var waiting = Campaign(await StoreAsync(), Stand("node-2", ends: true));
@@ -94,7 +97,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task Only_the_first_in_line_asks()
+    public async Task Only_the_first_waiter_polls_the_connection_of_the_leader()
     {
         await using var first = new CountingProxy(Server.Port);
         await using var second = new CountingProxy(Server.Port);
@@ -105,12 +108,12 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         await UntilWaiting(2);
         await UntilSeenConnectedAsync(held.Term.Token);
         var (before, quiet) = (first.Sent("EVALSHA"), second.Sent("EVALSHA"));
-        await Until(() => first.Sent("EVALSHA") >= before + 10, "the first asks ten times");
+        await Until(() => first.Sent("EVALSHA") >= before + 10, "the first waiter polls ten times");
         Assert.Equal(quiet, second.Sent("EVALSHA"));
     }
 
     [Fact]
-    public async Task Where_the_first_in_line_died_the_next_renewal_tells_the_second()
+    public async Task If_the_first_waiter_dies_the_second_takes_over_polling_after_the_next_renewal()
     {
         var store = await StoreAsync();
         var held = await Acquire(store, Stand("node-1", ends: true));
@@ -120,7 +123,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         var waiting = Campaign(await StoreAsync(), Stand("node-3", ends: true));
         await UntilWaiting(2);
         await dead.CloseAsync();
-        await Until(async () => await store.RenewAsync(held.Term, s_lease, Ending) == RenewAnswer.Renewed && await WaitingAsync() == 1, "the dead one is out of the line");
+        await Until(async () => await store.RenewAsync(held.Term, s_lease, Ending) == RenewAnswer.Renewed && await WaitingAsync() == 1, "the dead waiter is removed from the queue");
         await UntilSeenConnectedAsync(held.Term.Token);
         await DisconnectLeaderAsync();
         await waiting.WaitAsync(Bound);
@@ -142,7 +145,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         Assert.False(waiting.IsCompleted);
     }
 
-    /// <summary>Ends the leader's own connection. The client names its connections, and that one has no name.</summary>
+    /// <summary>Kills the leader's dedicated connection, which is the only one without a client name.</summary>
     private async Task DisconnectLeaderAsync() => await Admin.ExecuteAsync(
         "CLIENT", "KILL", "ID", Regex.Match(await Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), "id=([0-9]+) .* name= ").Groups[1].Value);
 

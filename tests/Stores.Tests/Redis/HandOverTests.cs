@@ -3,7 +3,7 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A released seat goes to one successor, past the dead, and nobody else bestirs himself.</summary>
+/// <summary>A released lease goes to one successor. Dead waiters are skipped, and no other waiter wakes up.</summary>
 public sealed class HandOverTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
@@ -31,7 +31,7 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_dead_successor_is_passed_over_within_the_release()
+    public async Task A_release_skips_dead_waiters_without_extra_requests()
     {
         var leading = await TaughtStoreAsync();
         var held = await Acquire(leading, Stand("leader"));
@@ -41,7 +41,7 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
         var waiting = Campaign(await StoreAsync(), Stand("living"));
         await UntilWaiting(6);
         doomed.Dispose();
-        await Until(async () => await ListenersAsync() == 1, "the dead listen no more");
+        await Until(async () => await ListenersAsync() == 1, "the dead waiters are unsubscribed");
         await ForgetRequestsAsync();
 
         await leading.ReleaseAsync(held.Term, Ending);
@@ -54,7 +54,7 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_waiter_whose_connection_was_cut_stands_in_line_again()
+    public async Task A_waiter_rejoins_the_queue_after_its_connection_is_restored()
     {
         var leading = await StoreAsync();
         var held = await Acquire(leading, Stand("leader"));
@@ -64,13 +64,13 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
 
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "pubsub");
         await UntilWaiting(1);
-        await Until(async () => await ListenersAsync() == 1, "it listens again");
+        await Until(async () => await ListenersAsync() == 1, "the waiter resubscribes");
         await leading.ReleaseAsync(held.Term, Ending);
         Assert.Equal("cut", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
     }
 
     [Fact]
-    public async Task A_heartbeat_puts_a_waiter_that_was_dropped_in_line_again_and_nobody_else()
+    public async Task A_heartbeat_restores_the_queue_entry_of_a_waiter_but_does_not_enqueue_the_leader()
     {
         var leader = Stand("leader");
         var leading = await StoreAsync();

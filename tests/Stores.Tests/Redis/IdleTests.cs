@@ -3,12 +3,12 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Those who wait are told; they do not ask.</summary>
+/// <summary>Waiting candidates are notified instead of polling.</summary>
 [FullTier]
 public sealed class IdleTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task A_follower_sends_one_request_a_lease_its_presence_included()
+    public async Task A_follower_sends_one_request_per_lease_duration_including_its_heartbeat()
     {
         const int Followers = 4;
         var lease = TimeSpan.FromSeconds(3);
@@ -20,7 +20,7 @@ public sealed class IdleTests(RedisServer server) : RedisTests(server)
         foreach (var candidate in candidates)
             await candidate.StartAsync();
         await UntilWaiting(Followers);
-        await Until(async () => (await store.ListAsync(Election, Ending)).Count == Followers, "all have joined");
+        await Until(async () => (await store.ListAsync(Election, Ending)).Count == Followers, "all followers have joined");
         await ForgetRequestsAsync();
 
         var clock = BootClock.Instance;
@@ -40,7 +40,7 @@ public sealed class IdleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Where_nothing_is_told_a_waiter_asks_once_a_lease()
+    public async Task Without_notifications_a_waiter_retries_only_when_the_known_expiry_passes()
     {
         var lease = TimeSpan.FromSeconds(1);
         var store = await TaughtStoreAsync();
@@ -50,9 +50,9 @@ public sealed class IdleTests(RedisServer server) : RedisTests(server)
         await ForgetRequestsAsync();
         var asked = await Admin.KeyTimeToLiveAsync(Key("seat"));
 
-        // The seat is kept behind the store's back: nobody is told of this renewal.
+        // Extend the lease directly, so that no renewal message is published.
         await Admin.KeyExpireAsync(Key("seat"), TimeSpan.FromSeconds(3));
-        await Until(async () => await ScriptRequestsAsync() > 0, "it asks at the end last told");
+        await Until(async () => await ScriptRequestsAsync() > 0, "the waiter retries at the last known expiry");
         Assert.True(asked <= lease);
         await waiting.WaitAsync(Bound);
         Assert.InRange(await ScriptRequestsAsync(), 2, 3);

@@ -7,11 +7,11 @@ using StackExchange.Redis.KeyspaceIsolation;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Two applications that share a Redis and know nothing of each other.</summary>
+/// <summary>Two unrelated applications share one Redis server.</summary>
 public sealed class KeyPrefixTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task With_a_prefix_of_its_own_each_has_its_own_leader_and_nothing_lies_elsewhere()
+    public async Task Stores_with_different_prefixes_elect_separate_leaders_and_write_only_prefixed_keys()
     {
         using var client = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true");
         await using var shop = new RedisStore(client, BootClock.Instance) { KeyPrefix = "shop:" };
@@ -22,9 +22,9 @@ public sealed class KeyPrefixTests(RedisServer server) : RedisTests(server)
         await shop.WriteAsync(held.Term, "key", "value", Ending);
         Assert.Empty(await bank.ListAsync(Election, Ending));
 
-        // Who waits is told through a channel of the same prefix.
+        // The waiter is notified on a channel with the same prefix.
         var waiting = shop.AcquireAsync(Stand("c"), Ending).AsTask();
-        await Wait.UntilAsync(async () => await client.GetDatabase().SortedSetLengthAsync($"shop:election:{{{Election}}}:line") == 1, "it stands in line");
+        await Wait.UntilAsync(async () => await client.GetDatabase().SortedSetLengthAsync($"shop:election:{{{Election}}}:line") == 1, "the follower is in the queue");
         await shop.ReleaseAsync(held.Term, Ending);
         var next = await waiting.WaitAsync(Bound);
 

@@ -6,13 +6,15 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A user's host that starts before its Redis does, with the client as it comes: it throws while the server is away.</summary>
+/// <summary>
+/// A host starts before its Redis server, with a default client that throws while the server is unavailable.
+/// </summary>
 public sealed class LateServerTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task A_host_starts_without_its_server_and_leads_once_it_is_there()
+    public async Task A_host_starts_without_its_server_and_leads_once_the_server_is_available()
     {
         await using var server = new RedisServer();
         var builder = Host.CreateApplicationBuilder();
@@ -29,12 +31,12 @@ public sealed class LateServerTests
     }
 
     [Fact]
-    public void A_host_without_a_client_says_so()
+    public void A_host_without_a_registered_client_throws_an_error_that_explains_the_fix()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.AddElection("late", options => options.NodeId = "node-1").UseRedis();
         using var host = builder.Build();
         var missing = Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<Elections>());
-        Assert.Equal("Election 'late' finds no IConnectionMultiplexer in the host: register one, or pass it or the name of a connection string to UseRedis.", missing.Message);
+        Assert.Equal("Election 'late': the host has no IConnectionMultiplexer; register one, or pass it or the name of a connection string to UseRedis.", missing.Message);
     }
 }

@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A leader whose server is slow, or breaks its connection.</summary>
+/// <summary>A leader whose server is slow or closes its connection.</summary>
 public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task A_grant_that_the_server_held_back_is_anchored_at_its_sending()
+    public async Task A_grant_that_the_server_delays_is_anchored_at_the_time_of_the_request()
     {
         var (own, admin) = await AnotherServerAsync();
         var store = await TaughtStoreAsync(own.ConnectionString);
@@ -16,23 +16,23 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
         await admin.UntilHeldBackAsync();
         var heldBack = BootClock.Instance.GetTimestamp();
         await admin.ExecuteAsync("CLIENT", "UNPAUSE");
-        Assert.True((await campaign.WaitAsync(Bound)).AnchoredAt <= heldBack, "anchored at the answer");
+        Assert.True((await campaign.WaitAsync(Bound)).AnchoredAt <= heldBack, "The grant was anchored at the response instead of the request.");
     }
 
     [Fact]
-    public async Task A_leader_renews_at_once_when_its_connection_breaks_and_when_it_is_back()
+    public async Task A_leader_renews_immediately_when_its_connection_is_lost_and_when_it_is_restored()
     {
         var store = await StoreAsync();
         var doubts = 0;
         await Acquire(store, Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts)));
         Assert.Equal(0, doubts);
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-        // Two connections, for requests and for messages: a single doubt may come from the break alone.
-        await Until(() => Volatile.Read(ref doubts) >= 2, "it doubts at the break and again at the return");
+        // The disconnect alone can cause one renewal request, so wait for a second.
+        await Until(() => Volatile.Read(ref doubts) >= 2, "a renewal is requested on disconnect and again on reconnect");
     }
 
     [Fact]
-    public async Task A_released_term_is_renewed_by_no_broken_connection()
+    public async Task A_disconnect_does_not_request_a_renewal_of_a_released_term()
     {
         var store = await StoreAsync();
         var doubts = 0;

@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A server that loses its data, its connection or its time.</summary>
+/// <summary>A server that loses data, drops connections, stalls or runs out of memory.</summary>
 public sealed class LossTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task Over_a_wipe_a_turn_is_no_proof_that_an_earlier_term_has_ended()
+    public async Task After_data_loss_a_reservation_does_not_shorten_the_wait_for_an_earlier_term()
     {
         var lease = TestLeases.ForDirectCalls;
         var before = await Acquire(await StoreAsync(), Stand("node-1", lease));
@@ -18,7 +18,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
         await Admin.ExecuteAsync("FLUSHALL");
         var ignorant = await StoreAsync();
         var between = await Acquire(ignorant, Stand("node-3", TimeSpan.FromMinutes(1)));
-        // As its next heartbeat would do.
+        // Restore the queue entry, as the waiter's next heartbeat would.
         await Admin.SortedSetAddAsync(Key("line"), waiter.Id.ToString(), 0);
         await ignorant.ReleaseAsync(between.Term, Ending);
 
@@ -28,7 +28,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_term_whose_successor_was_released_is_waited_for_by_nobody()
+    public async Task A_known_term_is_not_waited_for_if_a_later_term_was_released()
     {
         var store = await StoreAsync();
         var older = await Acquire(store, Stand("node-1"));
@@ -44,7 +44,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     [Theory]
     [InlineData("term")]
     [InlineData("fence")]
-    public async Task Over_an_evicted_record_tokens_grow(string evicted)
+    public async Task Tokens_keep_increasing_after_one_of_their_two_keys_is_evicted(string evicted)
     {
         var store = await StoreAsync();
         var remembering = Stand("node-1");
@@ -57,7 +57,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_grant_that_arrives_after_its_campaign_was_cancelled_is_given_back()
+    public async Task A_grant_that_arrives_after_its_campaign_was_canceled_is_released()
     {
         var (own, admin) = await AnotherServerAsync();
         var store = await TaughtStoreAsync(own.ConnectionString);
@@ -74,7 +74,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_server_that_forgot_the_scripts_is_told_them_again()
+    public async Task Scripts_are_sent_again_after_the_script_cache_is_flushed()
     {
         var store = await StoreAsync();
         var grant = await Acquire(store, Stand("node-1"));
@@ -84,7 +84,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task An_observer_is_cut_off_with_its_connection_and_may_observe_anew()
+    public async Task An_observer_fails_when_its_connection_closes_and_can_observe_again()
     {
         var store = await StoreAsync();
         var grant = await Acquire(await StoreAsync(), Stand("node-1"));
@@ -101,7 +101,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task An_evicted_seat_is_lost_to_its_leader_and_taken_by_nobody_who_was_told_of_it_before_its_end()
+    public async Task An_evicted_lease_fails_renewal_and_is_not_acquired_by_a_waiter_before_its_known_expiry()
     {
         var lease = TestLeases.ForDirectCalls;
         var store = await TaughtStoreAsync();
@@ -115,13 +115,13 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_server_out_of_memory_lets_its_leader_renew_and_hand_over_and_refuses_a_newcomer()
+    public async Task A_server_out_of_memory_allows_renewal_and_handover_but_rejects_a_new_candidate()
     {
         var (own, admin) = await AnotherServerAsync();
         var store = await TaughtStoreAsync(own.ConnectionString);
         var grant = await Acquire(store, Stand("node-1"));
         var waiting = Campaign(store, Stand("node-2"));
-        await Until(async () => await admin.SortedSetLengthAsync(Key("line")) == 1, "in line");
+        await Until(async () => await admin.SortedSetLengthAsync(Key("line")) == 1, "the follower is in the queue");
         await admin.ExecuteAsync("CONFIG", "SET", "maxmemory", 1);
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), Ending));
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-3")));
@@ -131,7 +131,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_term_outlives_a_server_that_is_killed_and_started_again_with_its_data()
+    public async Task A_term_survives_a_server_restart_that_keeps_the_data()
     {
         var (own, admin) = await AnotherServerAsync();
         await admin.ExecuteAsync("CONFIG", "SET", "appendfsync", "always");

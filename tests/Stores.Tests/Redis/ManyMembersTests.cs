@@ -4,16 +4,18 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Where members are many, a heartbeat is answered with those that decide something, and with all now and then.</summary>
+/// <summary>
+/// With many members, a heartbeat returns the ones that affect decisions, and periodically all of them.
+/// </summary>
 public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
 {
     private const int Many = 500;
 
-    /// <summary>Within so many heartbeats a node has heard of everybody.</summary>
+    /// <summary>A node receives the full member list within this many heartbeats.</summary>
     private const int Round = Many / Roster.Head + 2;
 
     [Fact]
-    public async Task All_are_known_from_the_first_heartbeat_on()
+    public async Task Every_heartbeat_including_the_first_returns_all_members()
     {
         await JoinAsync(Many);
         var store = await StoreAsync();
@@ -22,7 +24,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Heartbeats_of_many_elections_queue_and_a_renewal_goes_ahead()
+    public async Task A_renewal_overtakes_the_queued_heartbeats_of_many_elections()
     {
         var store = await TaughtStoreAsync();
         await BeatAsync(store, "leader");
@@ -33,13 +35,13 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
         await Admin.ExecuteAsync("CLIENT", "UNPAUSE");
         var lastBeat = (await Task.WhenAll(beats)).Max(members => members[0].LastHeartbeat);
         Assert.Equal(RenewAnswer.Renewed, await renewal);
-        // Both by the server's clock.
+        // Both times come from the server's clock.
         var renewed = DateTimeOffset.FromUnixTimeMilliseconds((long)await Admin.ExecuteAsync("PEXPIRETIME", Key("seat"))) - TimeSpan.FromMinutes(1);
-        Assert.True(renewed < lastBeat, $"renewed at {renewed:O}, the last heartbeat at {lastBeat:O}");
+        Assert.True(renewed < lastBeat, $"The renewal at {renewed:O} did not precede the last heartbeat at {lastBeat:O}.");
     }
 
     [Fact]
-    public async Task A_heartbeat_costs_the_server_a_part_of_the_list()
+    public async Task An_average_heartbeat_transfers_only_part_of_the_member_list()
     {
         await JoinAsync(Many);
         var store = await StoreAsync();
@@ -54,7 +56,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task The_best_in_rank_and_the_leader_are_told_at_once()
+    public async Task The_next_heartbeat_reports_a_new_top_ranked_member_and_the_leader()
     {
         await JoinAsync(Many);
         var store = await StoreAsync();
@@ -71,7 +73,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Who_comes_goes_or_ranks_low_is_heard_of_in_a_round()
+    public async Task Low_ranked_members_that_join_or_leave_are_reported_within_one_refresh_cycle()
     {
         await JoinAsync(Many);
         var store = await StoreAsync();
@@ -89,7 +91,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Who_ranked_first_and_has_left_is_not_made_way_for()
+    public async Task A_top_ranked_member_that_left_is_removed_by_the_next_heartbeat()
     {
         await JoinAsync(Many);
         var other = await StoreAsync();
@@ -104,7 +106,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Observers_do_not_hide_who_may_lead()
+    public async Task High_priority_observers_do_not_displace_candidates_from_a_heartbeat_response()
     {
         await JoinAsync(Many, Role.Observer, priority: 50);
         var store = await StoreAsync();

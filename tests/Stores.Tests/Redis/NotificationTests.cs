@@ -21,7 +21,7 @@ public sealed class NotificationTests(RedisServer server) : RedisTests(server)
         var waiting = Campaign(await StoreAsync(user), Stand("node-2"));
         await UntilWaiting(1);
 
-        // This renewal removes candidates that do not listen from the queue.
+        // This renewal removes candidates without a subscription from the queue.
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(first.Term, LongLease, Ending));
         Assert.Equal(1, await WaitingAsync());
         await store.ReleaseAsync(first.Term, Ending);
@@ -38,7 +38,7 @@ public sealed class NotificationTests(RedisServer server) : RedisTests(server)
         var store = await StoreAsync(user);
         var first = await Acquire(store, DisconnectAware("node-1"));
         var channel = RedisKeys.Leads($"app:election:0:{Election}:", first.Term.Token);
-        await Until(async () => (long)(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", channel))[1] == 1, "it subscribes");
+        await Until(async () => (long)(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", channel))[1] == 1, "the leader subscribes");
         var waiting = Campaign(await StoreAsync(user), DisconnectAware("node-2"));
         await Admin.UntilLookedAsync(times: 2);
 

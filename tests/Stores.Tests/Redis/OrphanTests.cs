@@ -5,18 +5,21 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A seat that was granted to nobody's knowledge: reclaimed under a new token by its own incarnation alone.</summary>
+/// <summary>
+/// An orphaned term, whose grant never reached its candidate, is reclaimed with a new token, and only by the same
+/// incarnation.
+/// </summary>
 public sealed class OrphanTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task A_request_that_is_served_after_it_was_given_up_is_granted_nothing()
+    public async Task A_request_that_the_server_runs_after_its_deadline_acquires_nothing()
     {
         var (store, lease) = (await TaughtStoreAsync(), TestLeases.ForDirectCalls);
         var held = await Acquire(store, Stand("leader", lease));
         var asked = Clock.GetTimestamp();
         var waiting = Campaign(store, Stand("follower", lease));
         await UntilWaiting(1);
-        // The follower takes the server's clock to be ahead by as long as its request was on its way; and timers are not exact.
+        // The follower overestimates the server's clock by its request's latency, and timers are imprecise.
         var doubt = Clock.GetElapsedTime(asked) + TimeSpan.FromMilliseconds(20);
 
         await Admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
@@ -36,7 +39,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_server_whose_clock_jumped_ahead_is_asked_again_at_once()
+    public async Task A_request_rejected_because_the_server_clock_jumped_ahead_is_retried_immediately()
     {
         var calls = new RedisCalls(await ConnectAsync(), Clock);
         calls.ServerClock.Hear(1, Clock.GetTimestamp());
@@ -51,7 +54,8 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     {
         var (own, admin) = await AnotherServerAsync();
         await TaughtStoreAsync(own.ConnectionString);
-        // A new store does not know the server's clock yet. One that does is granted nothing late.
+        // Use a new store, which does not know the server's clock yet. Otherwise the server would reject the late
+        // request.
         var store = await StoreAsync(own.ConnectionString);
         var candidacy = Stand("node-1", TestLeases.ForDirectCalls);
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
@@ -76,7 +80,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_late_copy_of_a_request_that_names_its_orphan_takes_nothing_from_a_newer_term()
+    public async Task A_delayed_copy_of_a_reclaim_request_does_not_replace_the_newer_term()
     {
         var store = await StoreAsync();
         var candidacy = Stand("node-1");
@@ -93,7 +97,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Numbers_above_2_to_the_46_are_written_out_in_full()
+    public async Task Tokens_above_2_to_the_46_are_stored_and_published_with_all_digits()
     {
         var store = await StoreAsync();
         var remembering = Stand("node-1");

@@ -8,7 +8,7 @@ namespace AspireElection.Stores.Tests.Redis;
 public sealed class RedisFenceTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task A_write_of_an_older_term_is_refused_from_the_grant_of_the_next_on()
+    public async Task A_write_of_an_older_term_is_rejected_as_soon_as_the_next_term_is_granted()
     {
         var store = await StoreAsync();
         var older = await Acquire(store, Stand("node-1"));
@@ -28,7 +28,7 @@ public sealed class RedisFenceTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Where_the_election_lives_elsewhere_the_first_write_of_a_term_fences()
+    public async Task In_a_database_without_the_election_the_first_write_of_a_term_fences_off_older_terms()
     {
         var older = new Term(Election, new CandidateId("node-1", "one"), FencingToken.Max - 1);
         var newer = new Term(Election, new CandidateId("node-2", "two"), FencingToken.Max);

@@ -6,7 +6,9 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Tests on one server that is theirs alone: they count its commands, freeze and wipe it.</summary>
+/// <summary>
+/// The base class for tests that have a server per class, so they can count its commands, freeze it and wipe it.
+/// </summary>
 public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture<RedisServer>
 {
     /// <summary>How long a released lease is reserved for the next candidate.</summary>
@@ -35,7 +37,7 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
         return connection;
     }
 
-    /// <summary>A server for this test alone, which it may leave unfit for others.</summary>
+    /// <summary>Starts a server for one test, which may leave it unusable.</summary>
     protected async Task<(RedisServer Server, IDatabase Admin)> AnotherServerAsync()
     {
         var another = Keep(new RedisServer());
@@ -47,15 +49,16 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
 
     protected RedisStore Store(IConnectionMultiplexer connection) => Keep(new RedisStore(connection, Clock));
 
-    protected Task UntilWaiting(int count) => Until(async () => await WaitingAsync() == count, $"{count} stand in line");
+    protected Task UntilWaiting(int count) => Until(async () => await WaitingAsync() == count, $"{count} candidates are in the queue");
 
     protected async Task<int> WaitingAsync() => (int)await Admin.SortedSetLengthAsync(Key("line"));
 
     protected RedisKey Key(string name) => $"election:{{{Election}}}:{name}";
 
     /// <summary>
-    /// A store that has used its scripts once. A server that meets a script for the first time is sent it twice, by its
-    /// hash and by its text; and the first requests of a process are slow: on a busy machine they outlast the third of a short lease.
+    /// Creates a store that has run its scripts once. The first use of a script takes two requests, by hash and then by
+    /// text. The first requests of a process are also slow, and on a busy machine can exceed a third of a short lease
+    /// duration.
     /// </summary>
     protected async Task<RedisStore> TaughtStoreAsync(string? connectionString = null)
     {
@@ -68,14 +71,14 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
         return store;
     }
 
-    /// <summary>Whatever the waiters have sent until now is answered before this; a request for each store.</summary>
+    /// <summary>Sends one request per store, so that all earlier requests of its waiters have completed.</summary>
     protected async Task AnsweredAsync(RedisStore[] stores)
     {
         foreach (var store in stores)
             await store.RemoveStaleAsync(Election, TimeSpan.FromHours(1), Ending);
     }
 
-    /// <summary>How many requests for a script clients have sent since <see cref="ForgetRequestsAsync"/>.</summary>
+    /// <summary>Returns the number of script requests since <see cref="ForgetRequestsAsync"/>.</summary>
     protected Task<int> ScriptRequestsAsync() => Admin.CallsAsync("eval(?:sha)?");
 
     protected Task ForgetRequestsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");
@@ -83,8 +86,10 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
     /// <summary>Whether a test can rely on the reservation of a release that began at <paramref name="releasedAt"/>. A busy machine may miss it.</summary>
     protected static bool ReservationHolds(long releasedAt) => TimingBounds.Enforced || Clock.GetElapsedTime(releasedAt) < Grace * 0.9;
 
-    /// <summary>Not before so long after a timestamp, but for what the server's clock rounds away.</summary>
+    /// <summary>
+    /// Asserts that a grant came at least the given duration after a timestamp, allowing for the server's rounding.
+    /// </summary>
     protected static void AssertWaited(Grant grant, long since, TimeSpan duration) => Assert.True(
         grant.AnchoredAt >= since + (duration - TimeSpan.FromMilliseconds(2)).ToTicksOf(Clock),
-        $"granted after {Clock.GetElapsedTime(since, grant.AnchoredAt).TotalMilliseconds} ms of {duration.TotalMilliseconds}");
+        $"Granted after {Clock.GetElapsedTime(since, grant.AnchoredAt).TotalMilliseconds} ms, expected at least {duration.TotalMilliseconds} ms.");
 }

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A primary with a replica that is promoted: what is promised with confirmation, and what without.</summary>
+/// <summary>The guarantees when a replica is promoted, with and without confirmation by replicas.</summary>
 public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
 {
     private static readonly TimeSpan Lease = TestLeases.ForDirectCalls;
@@ -21,7 +21,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await base.InitializeAsync();
         await _replica.StartAsync();
         _replicaAdmin = (await ConnectAsync(_replica.AdminConnectionString)).GetDatabase();
-        // One address, one password: the clients cannot tell which of both servers answers.
+        // Both servers share one address and password, so clients cannot tell which one responds.
         await _replicaAdmin.ExecuteAsync("CONFIG", "SET", "requirepass", Server.Password);
         await Admin.ExecuteAsync("CONFIG", "SET", "repl-diskless-sync-delay", 0);
         await FollowAsync();
@@ -36,11 +36,13 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await _replica.DisposeAsync();
     }
 
-    /// <summary>The replica may be late, or the connection end with the server.</summary>
+    /// <summary>
+    /// Acquires with retries, because the replica may confirm late or the connection may close during a failover.
+    /// </summary>
     private Task<Grant> AcquireConfirmed(RedisStore store, Candidacy candidacy) => AcquireOnceBack(store, () => candidacy);
 
     [Fact]
-    public async Task With_confirmation_a_promoted_replica_elects_nobody_before_the_end_of_a_confirmed_term()
+    public async Task With_confirmation_a_promoted_replica_grants_no_lease_before_a_confirmed_term_expires()
     {
         var one = await StoreAsync(confirmByReplicas: 1);
         var first = await AcquireConfirmed(one, Stand("node-1", Lease));
@@ -55,7 +57,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task With_confirmation_a_term_that_no_replica_has_is_not_granted_and_is_given_back()
+    public async Task With_confirmation_a_term_that_no_replica_has_is_not_granted_and_is_released()
     {
         var one = await StoreAsync(confirmByReplicas: 1);
         await CutReplicaAsync();
@@ -70,7 +72,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task With_confirmation_a_renewal_that_no_replica_has_is_unknown()
+    public async Task With_confirmation_a_renewal_that_no_replica_has_throws_store_unavailable()
     {
         var one = await StoreAsync(confirmByReplicas: 1);
         var grant = await AcquireConfirmed(one, Stand("node-1"));
@@ -81,7 +83,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task With_confirmation_every_replica_counts_and_one_that_was_not_told_of_as_well()
+    public async Task With_confirmation_every_connected_replica_must_confirm_even_beyond_the_configured_number()
     {
         var (second, admin) = await AnotherServerAsync();
         await FollowAsync(admin);
@@ -94,7 +96,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var one = await StoreAsync(confirmByReplicas: 1);
         await Assert.ThrowsAsync<StoreUnavailableException>(() => one.RenewAsync(grant.Term, Lease, Ending).AsTask());
         second.Continue();
-        await Until(async () => await TryRenewAsync(one, grant.Term) == RenewAnswer.Renewed, "both have it");
+        await Until(async () => await TryRenewAsync(one, grant.Term) == RenewAnswer.Renewed, "both replicas confirm a renewal");
     }
 
     [Fact]
@@ -106,7 +108,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var confirmation = new ReplicaConfirmation(
             new RedisCalls(await ConnectAsync(AddressOf(_address.Port)), BootClock.Instance), BootClock.Instance, 0);
         await PromoteAsync();
-        // The renewal was answered by the old server, and the question for its replicas goes to the new one.
+        // The old server acknowledged the renewal, but the confirmation is sent to the promoted one.
         var history = ReplicationState.Parse(primary).History;
         await Until(async () => await AnswersAsync(confirmation), "the client found the promoted server");
         var doubted = await Assert.ThrowsAsync<StoreUnavailableException>(
@@ -117,7 +119,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task With_confirmation_renewals_of_many_elections_share_one_wait()
     {
-        // As in a host: one client, and a store for each election.
+        // As in a host, there is one client and a store for each election.
         var connection = await ConnectAsync(AddressOf(_address.Port));
         var stores = Enumerable.Range(0, 100).Select(_ => Keep(new RedisStore(connection, Clock, confirmByReplicas: 1))).ToArray();
         var grants = await Task.WhenAll(stores.Select((store, i) => store.AcquireAsync(
@@ -129,7 +131,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Without_confirmation_a_term_that_the_promoted_replica_never_saw_is_told_to_be_lost_and_fenced()
+    public async Task Without_confirmation_a_term_that_the_promoted_replica_never_saw_is_lost_and_fenced_off()
     {
         var doubted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var one = await TaughtStoreAsync(AddressOf(_address.Port));
@@ -140,7 +142,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var second = await Acquire(await StoreAsync(confirmByReplicas: 0), Stand("node-2"));
 
         await doubted.Task.WaitAsync(Bound);
-        await Until(async () => await TryRenewAsync(one, first.Term) == RenewAnswer.Lost, "the promoted server says that the term is lost");
+        await Until(async () => await TryRenewAsync(one, first.Term) == RenewAnswer.Lost, "the promoted server reports the term as lost");
         Assert.True(second.Term.Token > first.Term.Token);
         await Assert.ThrowsAsync<StaleTermException>(
             () => RedisFence.SetAsync(_replicaAdmin, first.Term, Key("cache"), "stale"));
@@ -165,12 +167,12 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     private Candidacy StandConnected(string node) => new(Election, new CandidateId(node, "1"), Lease) { ReplacesDisconnected = true };
 
     [Fact]
-    public async Task A_server_that_becomes_a_read_only_replica_leaves_renewals_unknown_and_goes_on_when_turned_back()
+    public async Task Renewals_fail_while_the_server_is_a_read_only_replica_and_succeed_once_it_is_promoted()
     {
         var (own, admin) = await AnotherServerAsync();
         var store = Store(await ConnectAsync(own.ConnectionString));
         var grant = await Acquire(store, Stand("node-1"));
-        // Nobody is there for it to follow: it keeps its data and refuses writes.
+        // The primary does not exist, so the server keeps its data and rejects writes.
         using var absent = new RefusingPort();
         await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", absent.Port);
         var unknown = await Assert.ThrowsAsync<StoreUnavailableException>(
@@ -180,19 +182,19 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         Assert.Contains("replica", refused.Message, StringComparison.Ordinal);
 
         await admin.ExecuteAsync("REPLICAOF", "NO", "ONE");
-        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "it renews again");
+        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the renewal succeeds again");
     }
 
     [Fact]
-    public async Task Candidates_wait_for_a_read_only_replica_and_elect_on_it_when_it_is_promoted()
+    public async Task A_candidate_on_a_read_only_replica_reports_the_error_and_leads_after_the_promotion()
     {
         await using var candidate = new Candidate(
             Election, Store(await ConnectAsync(AddressOf(_replica.Port))), new ElectionOptions { NodeId = "node-1", LeaseDuration = Lease });
         await candidate.StartAsync();
-        await Until(() => candidate.StoreTrouble?.Contains("replica", StringComparison.Ordinal) == true, "it is refused, and says why");
+        await Until(() => candidate.StoreTrouble?.Contains("replica", StringComparison.Ordinal) == true, "the candidate reports the replica error");
         Assert.False(candidate.IsLeader);
         await _replicaAdmin.ExecuteAsync("REPLICAOF", "NO", "ONE");
-        await Until(() => candidate.IsLeader, "it leads on the promoted server");
+        await Until(() => candidate.IsLeader, "the candidate leads on the promoted server");
     }
 
     private async Task<RedisStore> StoreAsync(int confirmByReplicas) =>
@@ -210,10 +212,10 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await Until(
             async () => !(await Admin.TextAsync("INFO", "replication")).Contains("state=wait", StringComparison.Ordinal)
                 && !(await Admin.TextAsync("INFO", "replication")).Contains("state=send", StringComparison.Ordinal),
-            "the primary has heard from it");
+            "the primary reports the replica as online");
     }
 
-    /// <summary>The replica stays one, and what the primary writes from now on does not reach it.</summary>
+    /// <summary>Breaks replication: the server remains a replica, but receives no further writes.</summary>
     private async Task CutReplicaAsync()
     {
         await _replicaAdmin.ExecuteAsync("CONFIG", "SET", "masterauth", "not-the-password");
@@ -221,7 +223,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await Admin.UntilSaysAsync("connected_slaves:0", "INFO", "replication");
     }
 
-    /// <summary>The primary is lost to all, and its replica takes its place.</summary>
+    /// <summary>Promotes the replica and redirects all proxied clients to it.</summary>
     private async Task PromoteAsync()
     {
         await _replicaAdmin.ExecuteAsync("REPLICAOF", "NO", "ONE");

@@ -5,14 +5,17 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A released seat is reserved for one; an expired one is tried for in the order of the line.</summary>
+/// <summary>A released lease is reserved for one successor. Waiters try for an expired lease in queue order.</summary>
 public sealed class ReservationTests(RedisServer server) : RedisTests(server)
 {
-    /// <summary>Half of all. Slots are milliseconds apart, and a busy machine is late by some of them; a rush is all of the fifty.</summary>
+    /// <summary>
+    /// Half of the fifty waiters. Time slots are milliseconds apart, so a busy machine causes a few extra attempts,
+    /// whereas a stampede causes fifty.
+    /// </summary>
     private const int Rush = 25;
 
     [Fact]
-    public async Task Nobody_else_can_take_a_reserved_seat_whatever_his_priority()
+    public async Task A_reserved_lease_cannot_be_acquired_by_another_candidate_even_with_a_higher_priority()
     {
         var leading = await TaughtStoreAsync();
         var held = await Acquire(leading, Stand("leader"));
@@ -33,7 +36,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_lost_turn_falls_to_the_next_in_rank_who_was_told_the_end_of_the_reservation()
+    public async Task An_unused_reservation_passes_to_another_waiter_when_it_expires()
     {
         var leading = await TaughtStoreAsync();
         var held = await Acquire(leading, Stand("leader"));
@@ -47,10 +50,11 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         await leading.ReleaseAsync(held.Term, Ending);
         var next = await (await Task.WhenAny(waiting).WaitAsync(Bound));
 
-        // Who it is a busy machine may change, by some slots; that it waited for the end it was told, it may not.
+        // A busy machine can change which waiter wins, but the winner must always wait for the reservation to expire.
         AssertWaited(next, releasedAt, Grace);
         await AnsweredAsync(stores);
-        // Nobody asked for the end: the release, the taking, and a few whom the news of it did not reach in their slot's time.
+        // No waiter polls. The requests are the release, the acquisition, and a few attempts by waiters that were not
+        // notified of the acquisition before their time slot.
         if (TimingBounds.Enforced)
             Assert.InRange(await ScriptRequestsAsync() - stores.Length, 2, Rush);
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
@@ -60,7 +64,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
     [InlineData(0)]
     [InlineData(12)]
     [FullTier]
-    public async Task Fifty_waiters_do_not_rush_at_an_expired_seat(int deadAhead)
+    public async Task Fifty_waiters_do_not_stampede_when_the_lease_expires(int deadAhead)
     {
         var lease = TimeSpan.FromSeconds(2);
         var leading = await TaughtStoreAsync();
@@ -70,7 +74,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         RedisStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
         var waiting = Enumerable.Range(0, 50).Select(i => Campaign(stores[i % 3], Stand($"node-{i:00}", lease))).ToArray();
         await UntilWaiting(deadAhead + 50);
-        // Whoever came first was told of another's coming late: all plan from one end.
+        // Renew once more, so that all waiters schedule their attempts from the same expiry, whenever they joined.
         Assert.Equal(RenewAnswer.Renewed, await leading.RenewAsync(silent.Term, lease, Ending));
         await ForgetRequestsAsync();
 
@@ -82,7 +86,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Two_databases_of_one_server_are_two_elections()
+    public async Task Elections_with_the_same_name_in_two_databases_are_independent()
     {
         var one = await StoreAsync();
         var other = await StoreAsync(Server.ConnectionString + ",defaultDatabase=1");
@@ -96,15 +100,18 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         Assert.Equal("node-2", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
     }
 
-    /// <summary>It listens, as a frozen process does whose connections stay open, and never asks.</summary>
+    /// <summary>
+    /// Enqueues a waiter that behaves like a frozen process: it stays subscribed but never tries to acquire.
+    /// </summary>
     private async Task StandFrozenAsync(string node, int priority)
     {
         var frozen = $"{node}#{Guid.NewGuid():N}";
         var listening = await ConnectAsync();
         var turn = new RedisChannel($"election:0:{Election}:turn:{frozen}", RedisChannel.PatternMode.Literal);
         await listening.GetSubscriber().SubscribeAsync(turn, (_, _) => { });
-        // Over a connection that is not up yet the client answers before the server has it.
-        await Until(async () => await Admin.PublishAsync(turn, "nothing") > 0, $"{node} listens");
+        // If the connection is not established yet, the client completes the call before the server has the
+        // subscription.
+        await Until(async () => await Admin.PublishAsync(turn, "nothing") > 0, $"{node} is subscribed");
         await Admin.SortedSetAddAsync(Key("line"), frozen, -priority);
     }
 }

@@ -5,19 +5,19 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A Redis user with no more rights than the product asks for.</summary>
+/// <summary>A Redis user that has only the permissions that the error message recommends.</summary>
 public sealed class RightsTests(RedisServer server) : RedisTests(server)
 {
     private const string Secret = "a-secret-of-the-user";
 
     [Fact]
-    public async Task The_rights_that_are_advised_suffice_for_all_that_a_node_does()
+    public async Task The_recommended_permissions_are_sufficient_for_every_operation()
     {
         await using var store = await StoreOfAsync("sufficient", RedisErrors.Permissions);
         var id = new CandidateId("node-1", "1");
         var grant = await store.AcquireAsync(new Candidacy("rights", id, Bound) { ReplacesDisconnected = true }, CancellationToken.None).AsTask().WaitAsync(Bound);
         var listens = RedisKeys.Leads("election:0:rights:", grant.Term.Token);
-        await Until(async () => (long)((RedisResult[])(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", listens))!)[1] == 1, "it listens on a connection of its own");
+        await Until(async () => (long)((RedisResult[])(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", listens))!)[1] == 1, "the leader subscribes on its dedicated connection");
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, Bound, CancellationToken.None));
         Assert.Single(await store.HeartbeatAsync(new Member("rights", id, Role.Leader, 0, null, 0), CancellationToken.None));
         Assert.Single(await store.ListAsync("rights", CancellationToken.None));
@@ -40,7 +40,7 @@ public sealed class RightsTests(RedisServer server) : RedisTests(server)
     [InlineData(" +hset ", " ")]
     [InlineData(" +evalsha ", " ")]
     [InlineData("~election:*", "~other:*")]
-    public async Task A_user_who_lacks_one_is_told_all_of_them(string right, string instead)
+    public async Task The_error_for_a_missing_permission_lists_all_required_permissions(string right, string instead)
     {
         var permissions = RedisErrors.Permissions.Replace(right, instead, StringComparison.Ordinal);
         await using var store = await StoreOfAsync("poor", permissions);

@@ -4,41 +4,43 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>What a person is told of a server that is away, unfit, or refuses: never the password.</summary>
+/// <summary>
+/// Errors for a server that is unavailable, unsuitable or rejects the client. They never contain the password.
+/// </summary>
 public sealed class TroubleTests(RedisServer server) : RedisTests(server)
 {
     private const string Wrong = "not-the-password";
     private const string Patient = ",abortConnect=false,connectTimeout=500";
 
     [Fact]
-    public async Task A_wrong_password()
+    public async Task A_wrong_password_is_reported()
     {
         await IsToldAsync($"127.0.0.1:{Server.Port},password={Wrong}{Patient}", "refused the password (WRONGPASS");
     }
 
     [Fact]
-    public async Task A_missing_password()
+    public async Task A_missing_password_is_reported()
     {
         await IsToldAsync($"127.0.0.1:{Server.Port}{Patient}", "requires a password (NOAUTH");
     }
 
     [Fact]
-    public async Task A_server_that_is_away()
+    public async Task An_unreachable_server_is_reported()
     {
         using var away = new RefusingPort();
         await IsToldAsync($"127.0.0.1:{away.Port}{Patient}", "not reachable", away.Port);
     }
 
-    /// <summary>Newer clients keep requests for their next connection: nothing is refused, all is late.</summary>
+    /// <summary>Newer clients queue requests until they reconnect, so requests time out instead of failing.</summary>
     [Fact]
-    public async Task A_request_that_waits_for_a_connection_is_told_what_keeps_the_client_from_one()
+    public async Task A_request_that_times_out_without_a_connection_reports_why_the_client_cannot_connect()
     {
         using var away = new RefusingPort();
         using var nowhere = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{away.Port}{Patient}");
         await Wait.UntilAsync(() => Late(nowhere).Contains("is not reachable", StringComparison.Ordinal), "the refusal is reported", () => Late(nowhere));
 
         using var stranger = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{Server.Port},password={Wrong}{Patient}");
-        await Wait.UntilAsync(() => Late(stranger).Contains("refused the password", StringComparison.Ordinal), "it is told", () => Late(stranger));
+        await Wait.UntilAsync(() => Late(stranger).Contains("refused the password", StringComparison.Ordinal), "the wrong password is reported", () => Late(stranger));
 
         using var connected = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
         Assert.Contains("did not respond within 300 ms", Late(connected), StringComparison.Ordinal);
@@ -49,7 +51,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_server_with_as_many_clients_as_it_allows()
+    public async Task A_server_at_its_connection_limit_is_reported()
     {
         var (full, admin) = await AnotherServerAsync();
         await admin.ExecuteAsync("CONFIG", "SET", "maxclients", 1);
@@ -57,7 +59,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_web_server()
+    public async Task A_web_server_at_the_address_is_reported()
     {
         await using var web = new LoopbackListener(async stream =>
         {
@@ -67,14 +69,14 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_server_that_takes_connections_and_says_nothing()
+    public async Task A_server_that_accepts_connections_but_never_responds_is_reported()
     {
         await using var mute = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
         await IsToldAsync($"127.0.0.1:{mute.Port}{Patient}", "does not respond", mute.Port);
     }
 
     [Fact]
-    public async Task A_server_that_resets_connections()
+    public async Task A_server_that_resets_connections_is_reported()
     {
         await using var rude = new LoopbackListener(stream =>
         {
@@ -85,7 +87,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_server_that_wants_TLS()
+    public async Task A_server_that_requires_TLS_is_reported_and_so_is_its_untrusted_certificate()
     {
         using var certificate = LoopbackListener.Certificate();
         await using var secure = new LoopbackListener(certificate);
@@ -94,13 +96,13 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_server_that_speaks_no_TLS()
+    public async Task A_server_without_TLS_is_reported_if_the_client_uses_TLS()
     {
         await IsToldAsync($"{Server.ConnectionString},ssl=true{Patient}", "does not use TLS");
     }
 
     [Fact]
-    public async Task A_read_only_replica()
+    public async Task A_read_only_replica_is_reported_without_its_password()
     {
         var (replica, admin) = await AnotherServerAsync();
         await admin.ExecuteAsync("CONFIG", "SET", "masterauth", Server.Password);
@@ -111,7 +113,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_frozen_server_is_given_up_after_a_third_of_the_lease()
+    public async Task A_request_to_a_frozen_server_times_out_after_a_third_of_the_lease_duration()
     {
         var (frozen, _) = await AnotherServerAsync();
         var store = await TaughtStoreAsync(frozen.ConnectionString);
@@ -126,8 +128,8 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
     }
 
     /// <summary>
-    /// The client reports a refused connection and its reason one after the other: an answer between the two can only say
-    /// that the server is not reachable, and the next one knows better.
+    /// Retries until the error contains the reason. The client reports a rejected connection before its reason, so an
+    /// error in between can only describe the server as unreachable.
     /// </summary>
     private async Task IsToldAsync(string connectionString, string reason, int? port = null)
     {
@@ -135,7 +137,7 @@ public sealed class TroubleTests(RedisServer server) : RedisTests(server)
         var told = string.Empty;
         await Wait.UntilAsync(
             async () => (told = await TroubleOf(store, port, TimeSpan.FromSeconds(3))).Contains(reason, StringComparison.Ordinal),
-            $"the error says: {reason}", () => told, within: Bound * 2);
+            $"the error contains: {reason}", () => told, within: Bound * 2);
     }
 
     private async Task<string> TroubleOf(RedisStore store, int? port, TimeSpan lease)

@@ -1,0 +1,58 @@
+-- Shared definitions for the lease of one election, prepended to every script that accesses it.
+-- lease_key: "<token>:<candidate>" while held, "reserved:<candidate>" during a handover, and absent when free.
+-- term_key: a hash that describes the last term (token, address, since, lease). It also holds released (the last
+--   released token), seq (the number of the last message) and first (the first token since the data was created).
+-- queue_key: a sorted set of the waiting candidates, by descending priority and then "<node>#<incarnation>" in byte
+--   order.
+local lease_key, term_key, queue_key, fence = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
+-- In a cluster there are two channels for each message: see RedisKeys.Routed.
+-- The client's channelPrefix comes last because it can contain any character.
+local prefix, routed, client_prefix = string.match(ARGV[1], '^([^|]*)|([^|]*)|(.*)$')
+prefix = client_prefix .. prefix
+if routed ~= '' then routed = client_prefix .. routed end
+local candidate = ARGV[2]
+local QUEUE_HEAD = 8
+
+-- tostring() would turn a token into 1.79e+15.
+local function format_int(number)
+  return string.format('%.0f', number)
+end
+
+local function microseconds()
+  local time = redis.call('TIME')
+  return tonumber(time[1]) * 1000000 + tonumber(time[2])
+end
+
+-- Returns the state that waiting and observing nodes need. Script results and messages use the same fields.
+local function state()
+  local current = redis.call('GET', lease_key)
+  local last = redis.call('HMGET', term_key, 'token', 'address', 'since', 'lease', 'released', 'seq')
+  local status, holder, token, remaining = 'free', '', last[1] or '0', 0
+  if current then
+    local head, name = string.match(current, '^([^:]*):(.*)$')
+    status, holder, remaining = 'held', name, redis.call('PTTL', lease_key)
+    if head == 'reserved' then status = 'reserved' else token = head end
+  end
+  return {status, format_int(remaining), token, holder,
+    last[2] or '', last[3] or '0', last[4] or '0', last[5] or '0', last[6] or '0',
+    format_int(redis.call('ZCARD', queue_key)), unpack(redis.call('ZRANGE', queue_key, 0, QUEUE_HEAD - 1))}
+end
+
+-- Redis does not roll back a script that fails, so a refused notification must not raise an error.
+local function try_publish(channel, message)
+  local receivers = redis.pcall('PUBLISH', channel, message)
+  return type(receivers) == 'number' and receivers or nil
+end
+
+-- Returns the number of subscribers that received the message, or nil if the server refused every channel.
+local function publish(channel, message)
+  local receivers = try_publish(prefix .. channel, message)
+  if routed == '' then return receivers end
+  local in_slot = try_publish(routed .. channel, message)
+  return (receivers or in_slot) and (receivers or 0) + (in_slot or 0)
+end
+
+local function publish_state()
+  redis.call('HINCRBY', term_key, 'seq', 1)
+  publish('news', table.concat(state(), '\n'))
+end

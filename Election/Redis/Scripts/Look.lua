@@ -1,2 +1,0 @@
--- The seat as it is now.
-return state()

@@ -1,0 +1,2 @@
+-- Returns the current state of the lease.
+return state()
