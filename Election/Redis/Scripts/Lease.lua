@@ -5,7 +5,7 @@
 -- queue_key: a sorted set of the waiting candidates, by descending priority and then "<node>#<incarnation>" in byte
 --   order.
 local lease_key, term_key, queue_key, fence = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
--- In a cluster there are two channels for each message: see RedisKeys.Routed.
+-- In a cluster there are two channels for each message: see RedisKeys.RoutedChannel.
 -- The client's channelPrefix comes last because it can contain any character.
 local prefix, routed, client_prefix = string.match(ARGV[1], '^([^|]*)|([^|]*)|(.*)$')
 prefix = client_prefix .. prefix
