@@ -76,7 +76,7 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
     /// <param name="ask">Sends the request.</param>
     /// <param name="bound">The total timeout for all attempts.</param>
     /// <param name="repeatable">Whether the request can be retried if it may already have been applied.</param>
-    /// <param name="misses">The error status codes that are expected outcomes, for which null is returned.</param>
+    /// <param name="misses">The expected error status codes, for which null is returned.</param>
     /// <param name="cancellationToken">Cancels the wait. The server may still apply the request.</param>
     private async ValueTask<T?> AskAsync<T>(
         Func<CancellationToken, Task<HttpOperationResponse<T>>> ask, TimeSpan bound, bool repeatable, HttpStatusCode[] misses, CancellationToken cancellationToken)

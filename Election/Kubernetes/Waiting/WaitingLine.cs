@@ -34,7 +34,7 @@ internal sealed class WaitingLine(MembersLease lease)
 
     /// <summary>Leaves the queue.</summary>
     /// <param name="id">The candidate that leaves.</param>
-    /// <param name="missed">The key of a successor that did not use its reservation. Its entry is removed too.</param>
+    /// <param name="missed">A successor that missed its reservation, whose entry is also removed.</param>
     /// <param name="bound">The request timeout.</param>
     public async Task LeaveAsync(CandidateId id, string? missed, TimeSpan bound)
     {

@@ -9,7 +9,9 @@ internal sealed class SentinelPoll(IConnectionMultiplexer sentinels, string serv
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Sentinels that missed the timeout, each with its last query. Rounds skip them until one is on time.</summary>
+    /// <summary>
+    /// Sentinels that missed the timeout, each with its last query. Rounds skip them until one is on time.
+    /// </summary>
     private readonly ConcurrentDictionary<EndPoint, Task<SentinelReport?>> _unresponsive = new();
 
     private readonly Lock _gate = new();

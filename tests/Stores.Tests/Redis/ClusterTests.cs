@@ -15,7 +15,9 @@ public sealed class ClusterTests : IAsyncLifetime
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Handover = TimeSpan.FromSeconds(2);
 
-    /// <summary>Longer than <see cref="Bound"/>, so that a candidate that waits for the lease to expire fails the test.</summary>
+    /// <summary>
+    /// Longer than <see cref="Bound"/>, so that a candidate that waits for the lease to expire fails the test.
+    /// </summary>
     private static readonly TimeSpan Lease = TimeSpan.FromMinutes(1);
 
     private readonly List<RedisServer> _servers = [];

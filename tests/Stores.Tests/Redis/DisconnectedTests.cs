@@ -14,7 +14,10 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
 
-    /// <summary>Process exit detection is off, as on another machine. The lease outlasts the timeout, so only the closed connection explains the failover.</summary>
+    /// <summary>
+    /// Process exit detection is off, as on another machine. The lease outlasts the timeout, so only the closed
+    /// connection explains the failover.
+    /// </summary>
     [Fact]
     public async Task A_killed_leader_is_replaced_long_before_its_lease_expires()
     {
@@ -149,7 +152,9 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     private async Task DisconnectLeaderAsync() => await Admin.ExecuteAsync(
         "CLIENT", "KILL", "ID", Regex.Match(await Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), "id=([0-9]+) .* name= ").Groups[1].Value);
 
-    /// <summary>Both workers use the same lease duration, because a follower waits out the longest term that it has seen.</summary>
+    /// <summary>
+    /// Both workers use the same lease duration, because a follower waits out the longest term that it has seen.
+    /// </summary>
     private async Task<(long Token, int Worker)> StartLeaderAndFollowerAsync(WorkerProcesses workers, TimeSpan lease)
     {
         workers.AddRange(Enumerable.Range(1, 2).Select(number => new WorkerProcess(

@@ -25,7 +25,8 @@ public sealed class HandOverTests(RedisServer server) : RedisTests(server)
         await AnsweredAsync(stores);
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
         await UntilWaiting(49);
-        // The release, the acquisition and the three requests of FlushRequestsAsync. Waiters that are notified late send more.
+        // The release, the acquisition and the three requests of FlushRequestsAsync. Waiters that are notified late
+        // send more.
         if (TimingBounds.Enforced)
             Assert.Equal(2 + 3, await ScriptRequestsAsync());
     }

@@ -83,7 +83,10 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
 
     protected Task ForgetRequestsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");
 
-    /// <summary>Whether a test can rely on the reservation of a release that began at <paramref name="releasedAt"/>. A busy machine may miss it.</summary>
+    /// <summary>
+    /// Whether a test can rely on the reservation of a release that began at <paramref name="releasedAt"/>. A busy
+    /// machine may miss it.
+    /// </summary>
     protected static bool ReservationHolds(long releasedAt) => TimingBounds.Enforced || Clock.GetElapsedTime(releasedAt) < Grace * 0.9;
 
     /// <summary>

@@ -21,7 +21,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         await base.InitializeAsync();
         await _replica.StartAsync();
         _replicaAdmin = (await ConnectAsync(_replica.AdminConnectionString)).GetDatabase();
-        // Both servers share one address and password, so clients cannot tell which one responds.
+        // Both servers share one address and password, so clients cannot distinguish them.
         await _replicaAdmin.ExecuteAsync("CONFIG", "SET", "requirepass", Server.Password);
         await Admin.ExecuteAsync("CONFIG", "SET", "repl-diskless-sync-delay", 0);
         await FollowAsync();
