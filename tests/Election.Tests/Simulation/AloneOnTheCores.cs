@@ -1,8 +1,10 @@
 namespace AspireElection.Tests.Simulation;
 
-/// <summary>Third-tier tests that saturate the cores or measure time, and therefore must not run beside other tests.</summary>
+/// <summary>
+/// Third-tier tests that saturate the cores or measure time, and therefore must not run beside other tests.
+/// </summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class AloneOnTheCores
 {
-    public const string Name = "alone on the cores";
+    public const string Name = "exclusive CPU";
 }

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation;
 
-/// <summary>A real store with faults on the way to it: what a test sets is called instead of the store.</summary>
+/// <summary>Wraps a real store with hooks through which a test can observe calls and inject faults.</summary>
 internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
 {
     public Func<Func<ValueTask<RenewAnswer>>, CancellationToken, ValueTask<RenewAnswer>>? OnRenew { get; set; }
@@ -21,13 +21,13 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
 
     public Task ListWaitsFor { get; set; } = Task.CompletedTask;
 
-    /// <summary>When set, every call fails with it.</summary>
+    /// <summary>When set, calls throw this exception, except for listing members and the log operations.</summary>
     public Exception? Away { get; set; }
 
-    /// <summary>Whether heartbeats are left without an answer.</summary>
+    /// <summary>Whether heartbeats never complete.</summary>
     public bool StandsStill { get; set; }
 
-    /// <summary>When set, heartbeats are answered with what it gives, and the store is not asked.</summary>
+    /// <summary>When set, supplies the result of heartbeats instead of the store.</summary>
     public Func<Member, IReadOnlyList<Member>>? Recalls { get; set; }
 
     public int Renewals { get; private set; }

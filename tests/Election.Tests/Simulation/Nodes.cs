@@ -3,7 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Simulation;
 
-/// <summary>Candidates of one election in one simulated world, each with its own way to the same store.</summary>
+/// <summary>
+/// Creates candidates of one election in a simulated world. Each accesses the shared store through a separate
+/// <see cref="InterceptedStore"/>.
+/// </summary>
 internal sealed class Nodes(SimulatedWorld world, ILogger? log = null)
 {
     public const string Election = "jobs";
@@ -16,7 +19,7 @@ internal sealed class Nodes(SimulatedWorld world, ILogger? log = null)
 
     public IElectionStore Store => _store;
 
-    /// <summary>The store loses its data.</summary>
+    /// <summary>Deletes all data of the store.</summary>
     public void Wipe() => _store.Wipe();
 
     public (Candidate Candidate, InterceptedStore Way) New(string nodeId, Action<ElectionOptions>? configure = null)

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation;
 
-/// <summary>Time that stands still until the simulation moves it to the next timer.</summary>
+/// <summary>A clock that advances only when the simulation moves it to the next timer.</summary>
 internal sealed class SimulatedClock : TimeProvider
 {
     private readonly PriorityQueue<SimulatedTimer, (long Due, long Order)> _timers = new();
@@ -8,7 +8,7 @@ internal sealed class SimulatedClock : TimeProvider
 
     public long Now { get; private set; }
 
-    /// <summary>How far this host's wall clock is off; it must never matter.</summary>
+    /// <summary>The offset of the wall clock, which must never affect the election.</summary>
     public TimeSpan WallOffset { get; set; }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
@@ -24,7 +24,9 @@ internal sealed class SimulatedClock : TimeProvider
         return timer;
     }
 
-    /// <summary>Moves time to the next timer and fires it; false when there is none before <paramref name="limit"/>.</summary>
+    /// <summary>
+    /// Advances to the next timer and fires it. Returns false if none is due by <paramref name="limit"/>.
+    /// </summary>
     public bool FireNext(long limit)
     {
         while (_timers.TryPeek(out var timer, out var at))
@@ -46,7 +48,7 @@ internal sealed class SimulatedClock : TimeProvider
         return false;
     }
 
-    /// <summary>Time passes without anybody noticing: a pause of the process, or a suspend of the host.</summary>
+    /// <summary>Advances time without firing timers, as in a process pause or a host suspend.</summary>
     public void Skip(TimeSpan duration) => Now += duration.Ticks;
 
     public void MoveTo(long timestamp) => Now = Math.Max(Now, timestamp);

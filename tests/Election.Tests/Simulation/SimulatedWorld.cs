@@ -4,8 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Tests.Simulation;
 
 /// <summary>
-/// One thread, one clock: everything that awaits goes on in the order in which it became ready, and time moves only
-/// when nothing is ready. So a test of a ten second lease takes milliseconds, and does the same each time.
+/// A deterministic scheduler with one thread and one clock. Continuations run in the order in which they became ready,
+/// and time advances only when none is ready. A test of a ten-second lease therefore takes milliseconds and is
+/// repeatable.
 /// </summary>
 internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
 {
@@ -24,7 +25,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
             _ready.Enqueue((d, state));
     }
 
-    /// <summary>Runs a test to its end within <paramref name="limit"/> of simulated time.</summary>
+    /// <summary>Runs a test, which must complete within <paramref name="limit"/> of simulated time.</summary>
     public static void Run(Func<SimulatedWorld, Task> test, TimeSpan? limit = null)
     {
         var before = Current;
@@ -34,7 +35,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
         {
             var running = world.RunAndStopAsync(test);
             world.RunUntil(() => running.IsCompleted, limit ?? TimeSpan.FromMinutes(10));
-            Assert.True(running.IsCompleted, "The test did not end within its simulated time.");
+            Assert.True(running.IsCompleted, "The test did not complete within its simulated time limit.");
             running.GetAwaiter().GetResult();
         }
         finally
@@ -46,7 +47,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     /// <summary>Waits in simulated time.</summary>
     public Task PassAsync(TimeSpan duration) => Task.Delay(duration, Clock);
 
-    /// <summary>A candidate of this world. It is stopped when the test ends, whatever faults are still on.</summary>
+    /// <summary>Creates a candidate that is stopped when the test ends, even if faults are still active.</summary>
     public Candidate NewCandidate(string election, IElectionStore store, ElectionOptions options, ILogger? log, Random random)
     {
         _candidates.Add(new Candidate(election, store, options, log, Clock, Threads, random));
@@ -59,12 +60,12 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
         var end = Clock.Now + limit.Ticks;
         while (!condition())
         {
-            Assert.True(Clock.Now < end, $"Not within {limit}: {what}");
+            Assert.True(Clock.Now < end, $"Timed out after {limit} waiting for: {what}");
             await Task.Delay(step ?? TimeSpan.FromMilliseconds(1), Clock);
         }
     }
 
-    /// <summary>Ends when the token is cancelled.</summary>
+    /// <summary>Returns a task that completes when the token is canceled.</summary>
     public static Task CancelledAsync(CancellationToken token)
     {
         var source = new TaskCompletionSource();
@@ -96,7 +97,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
             return _ready.TryDequeue(out next);
     }
 
-    /// <summary>The core's threads, inline: deadlines are timers that look at the clock again.</summary>
+    /// <summary>Runs the core's threads inline. Deadlines are timers that recheck the clock when they fire.</summary>
     private sealed class InlineThreads(SimulatedWorld world) : ElectionThreads
     {
         public override void WatchDeadline(IDeadline deadline, TimeSpan slice) => _ = WatchAsync(deadline);
@@ -112,7 +113,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
                 }
                 catch (ObjectDisposedException)
                 {
-                    // Nobody listens any more.
+                    // The source was disposed, so it has no listeners.
                 }
             },
             null);

@@ -1,29 +1,35 @@
 namespace AspireElection.Faults;
 
 /// <summary>
-/// Within what time somebody leads again; the table in <c>docs/how-it-works.md</c> shows the same numbers. Measured on
-/// the nodes' own lines and the recorder's questions, on a machine whose two cores are busy.
+/// The upper bounds on the time until there is a leader again, as listed in the fault table of the documentation. They
+/// are measured from the nodes' event lines and the recorder's polls, on a busy two-core machine.
 /// </summary>
 internal static class Bounds
 {
-    /// <summary>What a busy machine may take for what needs no waiting: a hand-over, a lock granted by the server.</summary>
+    /// <summary>
+    /// The allowance on a busy machine for steps that involve no waiting, such as a handover or a lock grant.
+    /// </summary>
     public static readonly TimeSpan AtOnce = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>What clients take to notice that a server is there again, and to connect.</summary>
+    /// <summary>The time that clients need to notice that a server is available again and reconnect.</summary>
     public static readonly TimeSpan Reconnect = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long two may lead when the server ends the leader's session and its connection is up.</summary>
+    /// <summary>
+    /// How long two leaders may overlap if the server ends the leader's session while its connection is healthy.
+    /// </summary>
     public static readonly TimeSpan SessionEnded = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Two candidates ahead that do not take their turn: each costs the grace of a quarter of a second at most.</summary>
+    /// <summary>
+    /// The bound if two candidates ahead in the queue are unresponsive. Each adds a grace period of at most 250 ms.
+    /// </summary>
     public static readonly TimeSpan DeadWaiters = TimeSpan.FromMilliseconds(2 * 250) + AtOnce;
 
-    /// <summary>How late etcd notices that a lease is over.</summary>
+    /// <summary>The maximum delay before etcd notices that a lease has expired.</summary>
     public static readonly TimeSpan EtcdLooks = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The leader's lease has to run out first.</summary>
+    /// <summary>The bound if the leader's lease must expire first.</summary>
     public static TimeSpan OneLease(TimeSpan lease) => lease + AtOnce;
 
-    /// <summary>The server has to be reached again, and a lease that somebody may still trust in has to run out.</summary>
+    /// <summary>The bound if clients must reconnect and a lease that a node may still trust must expire.</summary>
     public static TimeSpan ServerBack(TimeSpan lease) => lease + Reconnect;
 }

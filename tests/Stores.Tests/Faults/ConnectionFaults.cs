@@ -2,7 +2,7 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>What happens to the connections between nodes and their server.</summary>
+/// <summary>Faults of the connections between the nodes and their server.</summary>
 internal static class ConnectionFaults
 {
     public static IEnumerable<Fault> All =>
@@ -20,7 +20,7 @@ internal static class ConnectionFaults
     private static async Task ResetAsync(Strike strike)
     {
         var at = await strike.RandomPhaseAsync();
-        // PostgreSQL notices a moment before its client does; Redis keeps the seat.
+        // PostgreSQL notices the reset slightly before its client does, whereas Redis keeps the lease.
         if (strike.Cluster.Ground is PostgresGround { EndsWithConnection: true })
             strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
         strike.Leader.Proxy.Cut();
@@ -67,7 +67,7 @@ internal static class ConnectionFaults
     private static async Task NodeHalfOpenAsync(Strike strike)
     {
         var at = await strike.RandomPhaseAsync();
-        // The server is told that the leader's connection has closed, and the leader is not.
+        // The server sees the leader's connection close, but the leader does not.
         if (strike.Cluster.Ground.EndsWithConnection)
             strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.Trust);
         strike.Leader.Proxy.LeaveNodeHalfOpen();
@@ -95,7 +95,10 @@ internal static class ConnectionFaults
         await strike.SomebodyAsync(healed);
     }
 
-    /// <summary>A follower that hears nothing any more is granted the seat of a dead leader, and its connection breaks before it is told.</summary>
+    /// <summary>
+    /// A follower that receives no responses is granted a dead leader's lease, and its connection breaks before it
+    /// learns of the grant.
+    /// </summary>
     private static async Task AcquireReplyLostAsync(Strike strike)
     {
         var deaf = strike.Followers[strike.Random.Next(strike.Followers.Count)];
@@ -103,23 +106,23 @@ internal static class ConnectionFaults
             other.Process.Kill();
         if (strike.Cluster.Ground is RedisGround redis)
         {
-            // Deaf only for the answer itself: it asks when the end that it was told has come. What it holds then is an
-            // orphan, which only its own candidate knows how to reclaim.
-            // Of a leader that is gone it would give the seat back at once.
+            // Drop only the reply to the acquire, which the follower sends when the announced expiry is reached. The
+            // resulting lease is orphaned, and only that candidate can reclaim it. The leader is frozen first because
+            // the follower would release the lease of an exited leader immediately.
             strike.Leader.Process.Freeze();
             await redis.UntilSeatEndsSoonAsync(strike.Lease * 2);
             deaf.Proxy.ToNode.Lose();
             strike.Leader.Process.Kill();
-            // A node whose client loses another answer first may connect anew, in vain, and never ask.
+            // If the client loses another reply first, it may keep trying to reconnect and never send the acquire.
             if (!await redis.GetsSeatAsync(deaf.NodeId, strike.Lease * 3))
             {
-                strike.Miss($"{deaf.Label} did not get the seat while it was deaf, so no reply was lost");
+                strike.Miss($"{deaf.Label} did not acquire the lease while its replies were dropped, so no acquire reply was lost");
                 return;
             }
         }
         else
         {
-            // The server grants it the lock while it hears nothing, and takes it back by itself.
+            // The server grants the lock while the follower receives nothing, and later revokes it by itself.
             deaf.Proxy.ToNode.Lose();
             strike.Leader.Process.Kill();
             await Strike.WaitAsync(Bounds.OneLease(strike.Lease) + strike.Lease / 2);

@@ -2,28 +2,33 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>A leader of this machine that is killed is replaced at once, though its lease has long to run; and only such a one.</summary>
+/// <summary>
+/// A leader on the same machine is replaced immediately if its process exits, long before its lease expires. A leader
+/// that is only frozen is not.
+/// </summary>
 public sealed class DeadLeaderTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(2);
 
-    /// <summary>The failover time on an idle machine. On a busy one the limit is still far below the lease duration.</summary>
+    /// <summary>
+    /// The failover time on an idle machine. On a busy one the limit is still far below the lease duration.
+    /// </summary>
     private static readonly TimeSpan s_atOnce = TimeSpan.FromSeconds(2);
 
     [Theory]
     [InlineData("redis")]
     [InlineData("quorum", Traits = ["Run", "all"])]
-    public Task The_next_one_leads_at_once_and_a_second_death_waits_for_the_lease(string store) => KillTwoAsync(store);
+    public Task A_killed_leader_is_replaced_immediately_but_a_second_kill_waits_for_lease_expiry(string store) => KillTwoAsync(store);
 
     [Theory, FullTier]
     [InlineData("file")]
     [InlineData("etcd")]
-    public Task Also_on_the_other_stores(string store) => KillTwoAsync(store);
+    public Task On_files_and_etcd_only_the_first_killed_leader_is_replaced_immediately(string store) => KillTwoAsync(store);
 
     [Theory]
     [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
-    public async Task A_leader_that_shuts_down_hands_over_long_before_its_lease_ends(string store)
+    public async Task A_leader_that_shuts_down_hands_over_long_before_its_lease_expires(string store)
     {
         await using var cluster = await Cluster.StartAsync(store, s_lease, nodes: 2);
         var old = await cluster.SettledAsync();
@@ -34,7 +39,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     }
 
     [Fact, FullTier]
-    public async Task A_frozen_leader_is_none_that_has_ended()
+    public async Task A_frozen_leader_is_not_treated_as_an_exited_process()
     {
         await using var cluster = await Cluster.StartAsync("file", s_lease);
         var frozen = await cluster.SettledAsync();
@@ -46,7 +51,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
 
     private async Task KillTwoAsync(string store)
     {
-        // Of five peers a majority outlives two deaths.
+        // A group of five peers keeps its majority after two are killed.
         await using var cluster = await Cluster.StartAsync(store, s_lease, store == "quorum" ? 5 : 3);
         var dead = await cluster.SettledAsync();
         var killed = dead.Process.Kill();
@@ -57,7 +62,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
         TimingBounds.AssertAtMost(s_atOnce, after, "The failover");
         Assert.NotSame(dead, next);
 
-        // What killed one may kill the next: the lease gives time.
+        // Whatever killed one leader may kill the next, so the second failover waits for the lease to expire.
         next.Process.Kill();
         await next.Process.EndAsync();
         await Assert.ThrowsAsync<TimeoutException>(() => cluster.SettledAsync(s_atOnce));

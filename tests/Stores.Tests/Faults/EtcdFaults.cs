@@ -3,7 +3,9 @@ using AspireElection.Stores.Tests.Etcd;
 
 namespace AspireElection.Faults;
 
-/// <summary>What only etcd can suffer. It breaks its word in these: data are lost, or somebody takes a leader's lease or key away.</summary>
+/// <summary>
+/// Faults specific to etcd, in which it loses acknowledged state: its data, or the leader's lease or key.
+/// </summary>
 internal static class EtcdFaults
 {
     public static IEnumerable<Fault> All =>
@@ -25,7 +27,7 @@ internal static class EtcdFaults
         await strike.RandomPhaseAsync();
         var term = await ground.TermAsync();
         var at = RunClock.Now;
-        // The next in line is told at the same moment as the leader.
+        // The next candidate is notified at the same time as the leader.
         strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
         await EtcdFacts.RevokeAsync(ground.Admin, term!.Lease);
         await strike.NextTermAsync(at);

@@ -1,10 +1,17 @@
 namespace AspireElection.Faults;
 
-/// <summary>Something that goes wrong, and what has to hold then.</summary>
-/// <param name="Name">As a failed test calls it.</param>
-/// <param name="Stores">Where it can happen; the first is the one that it hits hardest, on which every test run has it.</param>
-/// <param name="Bound">Within what time somebody leads again, by store and lease; counted from what <see cref="Strike"/> says.</param>
-/// <param name="Run">Does it, waits for what has to follow, and leaves the rest to be restored.</param>
+/// <summary>A fault to inject into real processes, and the recovery that must follow.</summary>
+/// <param name="Name">The name in test output.</param>
+/// <param name="Stores">
+/// The stores to which the fault applies. The first is the most affected one, on which every test run injects it.
+/// </param>
+/// <param name="Bound">
+/// Returns the maximum recovery time for a store and lease duration, measured from the start time passed to
+/// <see cref="Strike"/>.
+/// </param>
+/// <param name="Run">
+/// Injects the fault and waits for the expected recovery. The caller restores the rest of the cluster.
+/// </param>
 internal sealed record Fault(
     string Name, IReadOnlyList<string> Stores, Func<string, TimeSpan, TimeSpan> Bound, Func<Strike, Task> Run)
 {
@@ -14,16 +21,21 @@ internal sealed record Fault(
 
     public string Hardest => Stores[0];
 
-    /// <summary>The bound on a store; etcd looks only twice a second for leases that are over.</summary>
+    /// <summary>
+    /// Returns the bound for a store. It is longer on etcd, which checks for expired leases only twice a second.
+    /// </summary>
     public TimeSpan BoundOn(string store, TimeSpan lease) =>
         Bound(store, lease) is var bound && store == "etcd" && bound >= lease ? bound + Bounds.EtcdLooks : bound;
 
-    /// <summary>Loses data on purpose: what was done once may be done once more.</summary>
+    /// <summary>Whether the fault deliberately loses data, so that a run-once job may run again.</summary>
     public bool Wipes { get; init; }
 
-    /// <summary>The leader's process is over then.</summary>
+    /// <summary>Whether the fault ends the leader's process.</summary>
     public bool EndsLeader { get; init; }
 
-    /// <summary>How often the soak does it, compared with others: what changes the leader quickly more often than what takes long.</summary>
+    /// <summary>
+    /// The relative frequency in the soak test. Faults that change the leader quickly have a higher weight than slow
+    /// ones.
+    /// </summary>
     public int Weight { get; init; } = 1;
 }

@@ -3,8 +3,9 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Faults;
 
 /// <summary>
-/// Each kind of fault on real processes and servers, on the store that it affects most. Asserts safety and eventual progress;
-/// <see cref="TimedFaultTests"/> asserts the recovery times. Faults mostly wait for leases, so the subclasses run concurrently.
+/// Each kind of fault on real processes and servers, on the store that it affects most. Asserts safety and eventual
+/// progress; <see cref="TimedFaultTests"/> asserts the recovery times. Faults mostly wait for leases, so the subclasses
+/// run concurrently.
 /// </summary>
 public abstract class FaultTests(string store, StoreCluster cluster) : IClassFixture<StoreCluster>
 {
@@ -30,7 +31,9 @@ public sealed class ConnectionFaultsOnRedis(StoreCluster cluster) : FaultTests("
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-/// <remarks>Two leaders are allowed only if the server sees the leader's connection close and the leader does not.</remarks>
+/// <remarks>
+/// Two leaders are allowed only if the server sees the leader's connection close and the leader does not.
+/// </remarks>
 public sealed class FaultsOnConnectedRedis(StoreCluster cluster) : FaultTests(Ground.Connected, cluster)
 {
     public static TheoryData<string> Faults => ["leader killed", "leader's connection reset", "leader's connection half-open, the server forgot it"];

@@ -1,6 +1,6 @@
 namespace AspireElection.Faults;
 
-/// <summary>What measures the machine itself, or loads all of it: nothing runs beside it.</summary>
+/// <summary>Tests that measure or saturate the machine, and therefore run with no other tests.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class FaultTestsAlone
 {

@@ -2,7 +2,7 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>What only files can suffer.</summary>
+/// <summary>Faults specific to the file store.</summary>
 internal static class FileFaults
 {
     private const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
@@ -14,7 +14,10 @@ internal static class FileFaults
         new("folder removed", ["file"], (_, lease) => Bounds.ServerBack(lease), RemovedAsync) { Wipes = true },
     ];
 
-    /// <summary>No file may become longer than nothing, which needs no file system of a test's own and no privilege.</summary>
+    /// <summary>
+    /// Simulates a full disk with a file size limit of zero, which needs neither a dedicated file system nor
+    /// privileges.
+    /// </summary>
     private static async Task DiskFullAsync(Strike strike)
     {
         foreach (var node in strike.Cluster.Nodes)
@@ -51,7 +54,7 @@ internal static class FileFaults
         Directory.Delete(Folder(strike) + "-gone", recursive: true);
     }
 
-#pragma warning disable CA1416 // The nodes are sent signals: these tests run on Linux only.
+#pragma warning disable CA1416 // These tests send signals to the nodes and run only on Linux.
     private static void Allow(string folder, UnixFileMode mode) => File.SetUnixFileMode(folder, mode);
 #pragma warning restore CA1416
 

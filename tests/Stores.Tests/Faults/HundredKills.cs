@@ -3,27 +3,29 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>The leader is killed at a random phase of its lease, again and again.</summary>
+/// <summary>Repeatedly kills the leader at a random point in its lease.</summary>
 [Collection(FaultTestsAlone.Name), FullTier]
 public sealed class HundredKills(ITestOutputHelper output)
 {
     private static readonly TimeSpan Lease = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Slower ones are counted, and then nineteen in twenty have to keep the bound.</summary>
+    /// <summary>
+    /// The hard limit for a single recovery. In addition, 95% of the recoveries must meet the normal bound.
+    /// </summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
 
     [Theory]
     [InlineData("redis")]
     [InlineData("postgres")]
     [InlineData("file")]
-    public Task A_hundred(string store) => RunAsync(store, 100);
+    public Task Recovery_meets_its_bound_in_95_of_100_leader_kills(string store) => RunAsync(store, 100);
 
     /// <summary>
-    /// What a busy machine does now and then: the server does nothing for half a lease, just when the seat runs out. Each request for
-    /// it is given up before it is answered, and is granted afterwards to somebody who does not wait for it any more.
+    /// The server stalls for half a lease duration just as the lease expires, as happens on a busy machine. Each
+    /// acquire request times out, and is later granted to a candidate that is no longer waiting for the response.
     /// </summary>
     [Fact]
-    public async Task A_server_that_stalls_when_the_seat_runs_out()
+    public async Task Recovery_meets_its_bound_if_the_server_stalls_as_the_lease_expires()
     {
         var stall = Lease / 2;
         var bound = Bounds.OneLease(Lease) + stall;
@@ -33,7 +35,7 @@ public sealed class HundredKills(ITestOutputHelper output)
         for (var kill = 0; kill < 20; kill++)
         {
             var strike = await Strike.BeginAsync(cluster, fault, new Random(kill));
-            // Of a leader that is gone the others would give the seat back at once.
+            // Freeze the leader first, because the followers would release the lease of an exited process immediately.
             var silent = strike.Leader.Process.Freeze();
             await ((RedisGround)cluster.Ground).UntilSeatEndsSoonAsync(Lease * 2);
             strike.Server.Freeze();
@@ -62,7 +64,7 @@ public sealed class HundredKills(ITestOutputHelper output)
         for (var kill = 0; kill < kills; kill++)
         {
             var strike = await KillAsync(cluster, fault, random);
-            // Where the machine kept the cores for itself, once more; then it counts.
+            // If the machine stalled, repeat the kill once and count the second result.
             if (strike.Recovery > Bounds.OneLease(Lease) && Lateness.Between(strike.BeganAt, strike.BeganAt + Lease + strike.Recovery.Value) > Lateness.Most)
                 strike = await KillAsync(cluster, fault, random);
             recoveries.Add(strike.Recovery!.Value.TotalMilliseconds);
@@ -71,7 +73,7 @@ public sealed class HundredKills(ITestOutputHelper output)
         await cluster.CheckJobsAsync();
         recoveries.Sort();
         output.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{store}: {kills} kills at a lease of {Lease.TotalMilliseconds:0} ms: led again after {recoveries[0]:0} to {recoveries[^1]:0} ms, median {recoveries[kills / 2]:0} ms; {cluster.Recording.Samples} answers"));
+            $"{store}: {kills} kills with a lease duration of {Lease.TotalMilliseconds:0} ms: recovered after {recoveries[0]:0} to {recoveries[^1]:0} ms, median {recoveries[kills / 2]:0} ms; {cluster.Recording.Samples} status samples"));
         var bound = Bounds.OneLease(Lease).TotalMilliseconds;
         Assert.True(recoveries.Count(r => r > bound) <= kills / 20, $"{recoveries.Count(r => r > bound)} of {kills} kills took longer than {bound:0} ms");
         Assert.True(cluster.Recording.Complaints() is [], string.Join('\n', cluster.Recording.Complaints()));

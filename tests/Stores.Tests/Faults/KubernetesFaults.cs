@@ -3,7 +3,9 @@ using k8s;
 
 namespace AspireElection.Faults;
 
-/// <summary>What only Kubernetes can suffer: there is a server behind the server, and everybody with a right can delete a Lease.</summary>
+/// <summary>
+/// Faults specific to Kubernetes: the API server depends on etcd, and any client with permission can delete a Lease.
+/// </summary>
 internal static class KubernetesFaults
 {
     public static IEnumerable<Fault> All =>

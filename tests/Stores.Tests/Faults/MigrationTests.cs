@@ -5,7 +5,9 @@ using AspireElection.Workers;
 
 namespace AspireElection.Faults;
 
-/// <summary>The database restarts, or the leader dies, while one of three migrations runs: each takes effect once.</summary>
+/// <summary>
+/// Each of three migrations takes effect exactly once, even if the database restarts or the leader dies while they run.
+/// </summary>
 public sealed class MigrationTests
 {
     private const string First = "CREATE TABLE effects (file text NOT NULL); INSERT INTO effects VALUES ('first')";
@@ -17,7 +19,7 @@ public sealed class MigrationTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public Task The_database_is_killed_in_the_middle() => RunAsync("middle", "database killed");
+    public Task Each_migration_takes_effect_once_if_the_database_is_killed_during_a_migration() => RunAsync("middle", "database killed");
 
     [Theory, FullTier]
     [InlineData("before", "database restarted")]
@@ -26,18 +28,18 @@ public sealed class MigrationTests
     [InlineData("middle", "leader killed")]
     [InlineData("after", "database killed")]
     [InlineData("after", "leader killed")]
-    public Task Each_takes_effect_once(string moment, string fault) => RunAsync(moment, fault);
+    public Task Each_migration_takes_effect_once_despite_a_fault(string moment, string fault) => RunAsync(moment, fault);
 
     private static async Task RunAsync(string moment, string fault)
     {
         using var folder = new LockFolder();
-        // Where the second is held up, or the third behind the commit of the second.
+        // Block before or in the middle of the second migration, or in the third after the second has committed.
         await WriteAsync(folder, "0001_first.sql", First);
         await WriteAsync(folder, "0002_second.sql", moment switch { "before" => $"{Waits}; {Second}", "middle" => $"{Second}; {Waits}", _ => Second });
         await WriteAsync(folder, "0003_third.sql", moment == "after" ? $"{Waits}; {Third}" : Third);
         await using var cluster = await Cluster.StartAsync("postgres", Lease, 3, sameId: false, $"{Variables.Migrations}={folder.Path}");
         var ground = (PostgresGround)cluster.Ground;
-        await UntilAsync(async () => await ground.AskAsync<long>("SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass") > 0, "a migration waits");
+        await UntilAsync(async () => await ground.AskAsync<long>("SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass") > 0, "a migration is blocked at the gate");
 
         var leader = await cluster.SettledAsync();
         if (fault == "leader killed")
@@ -77,7 +79,7 @@ public sealed class MigrationTests
             }
             catch (Exception exception) when (exception is Npgsql.NpgsqlException or HttpRequestException)
             {
-                // The database or the node is not there yet.
+                // The database or the node is not available yet.
                 return false;
             }
         },

@@ -2,7 +2,9 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>With <see cref="ElectionOptions.FailoverOnDisconnect"/> set to false, no connection fault may cause two leaders.</summary>
+/// <summary>
+/// With <see cref="ElectionOptions.FailoverOnDisconnect"/> set to false, no connection fault may cause two leaders.
+/// </summary>
 public sealed class FaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluster cluster)
     : FaultTests(PostgresGround.WithoutFailoverOnDisconnect, cluster)
 {

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace AspireElection.Faults;
 
-/// <summary>What only PostgreSQL can suffer.</summary>
+/// <summary>Faults specific to PostgreSQL.</summary>
 internal static class PostgresFaults
 {
     private static readonly string OfSeat =
@@ -28,7 +28,7 @@ internal static class PostgresFaults
         strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
         await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {OfSeat}");
         var heardBy = (await strike.NextTermAsync(at)).Start + Bounds.SessionEnded;
-        // As with every other bound, what the machine was measured to be late is no fault of the old leader.
+        // As with every other bound, measured scheduling delay does not count against the old leader.
         await Strike.WaitUntilAsync(heardBy);
         strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap + Lateness.Excused(at, heardBy));
     }
@@ -66,7 +66,7 @@ internal static class PostgresFaults
         await strike.NextTermAsync(strike.Leader.Process.Kill());
     }
 
-    /// <summary>The server does not hear of their end: their connections lose everything first.</summary>
+    /// <summary>Kills the waiters without the server noticing, by black-holing their connections first.</summary>
     private static async Task WaitersDeadAsync(Strike strike)
     {
         foreach (var ahead in await AllButLastAsync(strike))
@@ -90,11 +90,11 @@ internal static class PostgresFaults
         await strike.SameTermAsync();
     }
 
-    /// <summary>Those who wait, without the last in rank.</summary>
+    /// <summary>Returns the waiting candidates, except for the lowest-ranked one.</summary>
     private static async Task<IReadOnlyList<Node>> AllButLastAsync(Strike strike)
     {
         await Wait.UntilAsync(
-            async () => await On(strike).AskAsync<long>("SELECT count(*) FROM election_waiters") >= strike.Followers.Count, "all wait", strike.Cluster.Text, strike.Lease * 10);
+            async () => await On(strike).AskAsync<long>("SELECT count(*) FROM election_waiters") >= strike.Followers.Count, "all followers are waiting", strike.Cluster.Text, strike.Lease * 10);
 
         return [.. strike.Followers.OrderBy(f => f.NodeId, StringComparer.Ordinal).SkipLast(1)];
     }

@@ -2,7 +2,7 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>What happens to the process of a node.</summary>
+/// <summary>Faults of a node's process.</summary>
 internal static class ProcessFaults
 {
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(3);
@@ -33,7 +33,7 @@ internal static class ProcessFaults
     private static async Task ResignedAsync(Strike strike)
     {
         await strike.RandomPhaseAsync();
-        // On a busy machine it may have lost its term by itself meanwhile: there is nothing to hand over then.
+        // On a busy machine the leader may have lost its term in the meantime, which leaves nothing to hand over.
         if (await strike.Leader.Process.PostAsync($"/election/{Ground.Election}/resign") == 202)
             await SucceededAsync(strike);
         else
@@ -48,7 +48,7 @@ internal static class ProcessFaults
         var told = strike.Leader.Process.Terminate();
         await SucceededAsync(strike);
         var old = strike.Cluster.Recording.Reigns.Single(r => r.Term == strike.Term);
-        // It was renewed meanwhile: the lease is shorter than the drain.
+        // The lease must have been renewed during the drain, which is longer than the lease duration.
         if (old.LastSure < told + Drain - TimeSpan.FromMilliseconds(200))
             strike.Judge(told, told + Drain, $"the leader led for {(old.LastSure - told).TotalMilliseconds:0} ms of a drain of {Drain.TotalMilliseconds:0} ms: {strike.Cluster.SaidSince(strike.BeganAt)}");
     }
@@ -62,7 +62,10 @@ internal static class ProcessFaults
         strike.Leader.Process.Continue();
     }
 
-    /// <summary>The successor comes as soon as trust and lease are over, and the work was told before, by a thread that needs no pool.</summary>
+    /// <summary>
+    /// A successor is elected when the lease expires. The old leader's work must be canceled before that, by a thread
+    /// that does not depend on the thread pool.
+    /// </summary>
     private static async Task StarvedAsync(Strike strike)
     {
         if (!await WorksAsync(strike))
@@ -71,31 +74,33 @@ internal static class ProcessFaults
         await strike.Leader.Process.PostAsync($"/starve?ms={(strike.Lease * 3).TotalMilliseconds}");
         var next = await strike.NextTermAsync(at);
         var old = strike.Cluster.Recording.Reigns.Single(r => r.Term == strike.Term);
-        // What it said is read from a pipe, perhaps later than what its successor said.
-        await RunClock.UntilAsync(() => old.Ended is not null, TimingBounds.Limit(strike.Lease * 3), () => "the starved leader's work is cancelled");
+        // Event lines are read from pipes, so the old leader's line may arrive after its successor's.
+        await RunClock.UntilAsync(() => old.Ended is not null, TimingBounds.Limit(strike.Lease * 3), () => "the starved leader's work to be canceled");
         var late = old.Ended!.Value - next.Start - Lateness.Excused(at, next.Start);
         if (late > TimeSpan.Zero)
-            strike.Judge(at, next.Start, $"the starved leader's work was told {late.TotalMilliseconds:0} ms after the next leader began");
+            strike.Judge(at, next.Start, $"the starved leader's work was canceled {late.TotalMilliseconds:0} ms after the next leader started");
         await Strike.WaitUntilAsync(at + strike.Lease * 3);
     }
 
     /// <summary>
-    /// A new leader first reads what its jobs did before and runs those that run once: until its job runs there is nothing to
-    /// drain, and nobody to be told.
+    /// Waits until the leader's job is running. A new leader first reads the job states and runs its run-once jobs, and
+    /// until then there is nothing to drain or cancel.
     /// </summary>
     private static async Task<bool> WorksAsync(Strike strike)
     {
         var works = await strike.Cluster.JobRunsAsync(strike.Leader, strike.Term);
         if (!works)
-            strike.Judge(strike.BeganAt, RunClock.Now, $"{strike.Leader.Label} lost its term {strike.Term} before anything happened to it");
+            strike.Judge(strike.BeganAt, RunClock.Now, $"{strike.Leader.Label} lost its term {strike.Term} before the fault was injected");
         return works;
     }
 
-    /// <summary>Counted from the end of the old leadership: how long its work drains is its own affair.</summary>
+    /// <summary>
+    /// Measures the handover from the end of the old leadership, because the drain time depends on the work.
+    /// </summary>
     private static async Task SucceededAsync(Strike strike)
     {
         var old = strike.Cluster.Recording.Reigns.Single(r => r.Term == strike.Term);
-        await RunClock.UntilAsync(() => old.Ended is not null, TimingBounds.Limit(Drain * 3), () => $"{strike.Leader.Label} resigns");
+        await RunClock.UntilAsync(() => old.Ended is not null, TimingBounds.Limit(Drain * 3), () => $"{strike.Leader.Label} to resign");
         await strike.NextTermAsync(old.Ended!.Value);
     }
 }

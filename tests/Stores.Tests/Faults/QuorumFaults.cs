@@ -2,7 +2,7 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>What peers suffer that elect among themselves.</summary>
+/// <summary>Faults specific to the quorum store, in which the peers elect a leader among themselves.</summary>
 internal static class QuorumFaults
 {
     private static readonly TimeSpan Told = TimeSpan.FromMilliseconds(50);
@@ -51,7 +51,7 @@ internal static class QuorumFaults
         await strike.NextTermAsync(RunClock.Now);
     }
 
-    /// <summary>What they stored makes the terms go on growing.</summary>
+    /// <summary>Terms keep increasing after a full restart because the peers persist their state.</summary>
     private static async Task AllKilledAsync(Strike strike)
     {
         await strike.RandomPhaseAsync();

@@ -2,13 +2,16 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>The recorder can fail: made-up recordings of wrong elections, and of right ones that look nearly like them.</summary>
+/// <summary>
+/// Verifies the recording's checkers with synthetic histories: incorrect elections, and correct ones that closely
+/// resemble them.
+/// </summary>
 public sealed class RecordingTests
 {
     private readonly Recording _recording = new((_, _) => TimeSpan.Zero);
 
     [Fact]
-    public void A_hand_over_is_nothing_to_complain_about()
+    public void A_clean_handover_is_not_a_violation()
     {
         Answered("n1#1", 10, 12, 1, leads: true);
         Answered("n1#1", 90, 95, 1, leads: true);
@@ -22,16 +25,16 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void Two_that_said_so_one_after_the_other_may_both_be_right()
+    public void Concurrent_leader_responses_that_can_be_ordered_are_not_a_violation()
     {
-        // The answers overlap, but each may have been true before or after the other one.
+        // The requests overlap, but each response may describe an instant before or after the other.
         Answered("n1#1", 10, 100, 1, leads: true);
         Answered("n2#1", 20, 90, 2, leads: true);
         Assert.Empty(_recording.Violations());
     }
 
     [Fact]
-    public void A_line_that_it_became_leader_counts_from_its_own_time()
+    public void A_became_leader_event_starts_the_leadership_at_its_timestamp()
     {
         Answered("n1#1", 10, 12, 1, leads: true);
         Answered("n1#1", 50, 52, 1, leads: true);
@@ -42,7 +45,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void An_overlap_is_excused_only_where_and_as_long_as_the_store_broke_its_word()
+    public void Two_leaders_are_a_violation_once_the_allowed_overlap_is_exceeded()
     {
         _recording.AllowOverlap(At(0), At(30), TimeSpan.FromMilliseconds(20));
         Answered("n1#1", 10, 12, 1, leads: true);
@@ -55,7 +58,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_term_that_goes_back_is_found()
+    public void A_decreasing_term_is_a_violation()
     {
         Answered("n1#1", 10, 12, 7, leads: false);
         Answered("n1#1", 20, 22, 6, leads: false);
@@ -63,7 +66,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_lower_token_that_begins_after_a_higher_one_is_found()
+    public void Leading_with_a_lower_token_after_a_higher_one_is_a_violation()
     {
         Answered("n1#1", 10, 12, 7, leads: true);
         Answered("n1#1", 20, 22, 7, leads: true);
@@ -72,7 +75,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void One_token_for_two_is_found()
+    public void Two_leaders_with_the_same_token_are_a_violation()
     {
         Answered("n1#1", 10, 12, 7, leads: true);
         Answered("n2#1", 30, 32, 7, leads: true);
@@ -80,7 +83,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_yes_after_a_no_is_found()
+    public void Resuming_a_term_after_stepping_down_is_a_violation()
     {
         Answered("n1#1", 10, 12, 7, leads: true);
         Answered("n1#1", 20, 22, 7, leads: false);
@@ -89,7 +92,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_stale_write_is_found()
+    public void An_accepted_stale_write_is_a_violation()
     {
         _recording.Wrote(At(10), 7);
         _recording.Wrote(At(20), 8);
@@ -98,7 +101,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_job_that_is_handed_over_is_nothing_to_complain_about()
+    public void A_job_that_moves_between_nodes_without_overlap_is_not_a_violation()
     {
         _recording.JobBegan("n1#1", At(10), 1);
         _recording.JobEnded("n1#1", At(50), 1);
@@ -110,18 +113,18 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_job_that_runs_on_two_nodes_is_found()
+    public void A_job_that_runs_on_two_nodes_concurrently_is_a_violation()
     {
         _recording.JobBegan("n1#1", At(10), 1);
         _recording.JobBegan("n2#1", At(40), 2);
-        // Its line may still be on its way.
+        // The event line that ends the first run may not have been read yet.
         Assert.Empty(_recording.Violations());
         _recording.Ended("n1#1", At(55), 1);
-        Assert.Contains("the job ran on n1#1 under term 1 and on n2#1 under term 2 for 15.0 ms", Only(), StringComparison.Ordinal);
+        Assert.Contains("the job ran on n1#1 in term 1 and on n2#1 in term 2 for 15.0 ms", Only(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_killed_process_runs_nothing_from_the_kill_on_whenever_its_lines_are_read()
+    public void A_kill_ends_a_job_run_even_if_its_start_event_is_read_later()
     {
         _recording.Stopped("n1#1", At(30));
         _recording.JobBegan("n2#1", At(40), 2);
@@ -131,7 +134,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_job_on_two_nodes_is_excused_only_where_and_as_long_as_the_store_broke_its_word()
+    public void A_job_on_two_nodes_is_a_violation_once_the_allowed_overlap_is_exceeded()
     {
         _recording.AllowOverlap(At(30), At(60), TimeSpan.FromMilliseconds(12));
         _recording.JobBegan("n1#1", At(10), 1);

@@ -3,7 +3,7 @@ using AspireElection.Stores.Tests;
 
 namespace AspireElection.Faults;
 
-/// <summary>What only Redis can suffer. It breaks its word in these: data are lost, or a primary is none any more.</summary>
+/// <summary>Faults specific to Redis, in which it loses its data or the primary is demoted.</summary>
 internal static class RedisFaults
 {
     public static IEnumerable<Fault> All =>
@@ -43,7 +43,7 @@ internal static class RedisFaults
         await strike.NextTermAsync(RunClock.Now);
     }
 
-    /// <summary>A replica whose primary is not there keeps its data and takes no writes.</summary>
+    /// <summary>A replica of an unreachable primary keeps its data and rejects writes.</summary>
     private static async Task ReplicaAsync(Strike strike)
     {
         var admin = ((RedisGround)strike.Cluster.Ground).Admin;

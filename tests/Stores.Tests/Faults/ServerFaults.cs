@@ -2,7 +2,7 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>What happens to the server of the election, whichever it is.</summary>
+/// <summary>Faults that apply to any kind of store server.</summary>
 internal static class ServerFaults
 {
     public static IEnumerable<Fault> All =>
@@ -10,7 +10,7 @@ internal static class ServerFaults
         new("server restarted", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), RestartedAsync),
         new("server killed and started again", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), KilledAsync),
         new("server away for two leases", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), AwayAsync),
-        new("server frozen for less than a leader bears", ["postgres", "redis", "etcd", "kubernetes"], (_, lease) => Bounds.OneLease(lease), FrozenShortlyAsync),
+        new("server frozen for less than the trust window", ["postgres", "redis", "etcd", "kubernetes"], (_, lease) => Bounds.OneLease(lease), FrozenShortlyAsync),
         new("server frozen for three leases", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), FrozenAsync),
     ];
 
@@ -30,7 +30,7 @@ internal static class ServerFaults
     private static async Task AwayAsync(Strike strike)
     {
         await strike.Server.StopAsync();
-        // A request may have been answered while the server was stopping.
+        // Measure from here, because the server may have responded to a request while it was stopping.
         var stopped = RunClock.Now;
         await Strike.WaitAsync(strike.Lease * 2);
         strike.NobodyLongerThanTrust(stopped);
@@ -38,7 +38,9 @@ internal static class ServerFaults
         await strike.NextTermAsync(RunClock.Now);
     }
 
-    /// <summary>Less than lease − margin − renew period, and a little for the signals to arrive.</summary>
+    /// <summary>
+    /// Freezes the server for less than lease duration − margin − renew period, with some slack for signal delivery.
+    /// </summary>
     private static async Task FrozenShortlyAsync(Strike strike)
     {
         await strike.RandomPhaseAsync();

@@ -4,13 +4,15 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Faults;
 
-/// <summary>What a user's host loses and repeats when its processes and its store go away.</summary>
+/// <summary>Checks which work a sample application loses or repeats when its processes and its store fail.</summary>
 public sealed class ShopTests : IAsyncLifetime
 {
     private const string Begins = "begins the report";
     private const string Ends = "ends the report";
 
-    /// <summary>So many lines of one who consumes take longer than a run: one that had begun before would have ended among them.</summary>
+    /// <summary>
+    /// Writing this many consumer lines takes longer than a job run, so any earlier run would have finished among them.
+    /// </summary>
     private const int Steady = 40;
 
     private readonly string _journal = Path.GetTempFileName();
@@ -35,7 +37,7 @@ public sealed class ShopTests : IAsyncLifetime
     [Theory, FullTier]
     [InlineData(Shop.Redis)]
     [InlineData(Shop.Postgres)]
-    public async Task A_nightly_job_survives_a_kill_a_stop_a_freeze_and_a_restart_of_the_store_and_only_interrupted_runs_run_again(string store)
+    public async Task A_nightly_job_repeats_only_runs_interrupted_by_a_kill_stop_freeze_or_store_restart(string store)
     {
         _store = (store, store == Shop.Redis ? new RedisServer() : new PostgresServer());
         await _store.Server.StartAsync();
@@ -53,24 +55,25 @@ public sealed class ShopTests : IAsyncLifetime
         var last = await InTheMiddleAsync(run: 4);
         Signal.Send(_nodes[frozen].Id, Signal.Continue);
         await _store.Server.RestartAsync(keepData: true);
-        // The restart of the store may cost the leader its term: before its run has ended, or before it could write down that it has.
-        await UntilAsync(() => Count(Ends) > 0 && Lines() is var lines && lines.TakeLast(Steady).All(l => l == lines[^1] && l.EndsWith(" consumes", StringComparison.Ordinal)), "one goes on leading, and no run is under way");
+        // The store restart may cost the leader its term, either before its run has finished or before it has recorded
+        // the result.
+        await UntilAsync(() => Count(Ends) > 0 && Lines() is var lines && lines.TakeLast(Steady).All(l => l == lines[^1] && l.EndsWith(" consumes", StringComparison.Ordinal)), "the leader is stable and no run is in progress");
 
-        // Whoever leads from now on has nothing to make up for.
+        // Later leaders have no interrupted run to repeat.
         var runs = Count(Begins);
         var leader = Lines()[^1].Split(' ')[0];
         Signal.Send(_nodes[leader].Id, Signal.Terminate);
-        await UntilAsync(() => AfterTheEndOf(leader).Count(l => l.EndsWith(" consumes", StringComparison.Ordinal)) > 5, "the next one consumes");
+        await UntilAsync(() => AfterTheEndOf(leader).Count(l => l.EndsWith(" consumes", StringComparison.Ordinal)) > 5, "the next leader is consuming");
         Assert.Equal(runs, Count(Begins));
         Assert.InRange(runs, 4, 5);
         Assert.NotEqual(frozen, last);
 
-        // It ended before that one began.
+        // The old leader stopped consuming before the new one started.
         Assert.EndsWith(" begins to consume", AfterTheEndOf(leader).First(), StringComparison.Ordinal);
         Assert.DoesNotContain($"{leader} consumes", AfterTheEndOf(leader));
     }
 
-    /// <summary>None while it has not ended.</summary>
+    /// <summary>Returns the journal lines after the leader stopped consuming, or none if it has not stopped.</summary>
     private IEnumerable<string> AfterTheEndOf(string leader)
     {
         var lines = Lines();
@@ -88,10 +91,10 @@ public sealed class ShopTests : IAsyncLifetime
         })!;
     }
 
-    /// <summary>Waits until a run is under way, and answers whose.</summary>
+    /// <summary>Waits until the given run is in progress and returns the node that runs it.</summary>
     private async Task<string> InTheMiddleAsync(int run)
     {
-        await UntilAsync(() => Count(Begins) == run, $"run {run} begins");
+        await UntilAsync(() => Count(Begins) == run, $"run {run} has started");
         Assert.Equal(0, Count(Ends));
         return Lines().Last(l => l.EndsWith(Begins, StringComparison.Ordinal)).Split(' ')[0];
     }

@@ -2,12 +2,16 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>A cluster that consecutive tests share. It is re-created after a failed test and when the store changes.</summary>
+/// <summary>
+/// A cluster that consecutive tests share. It is re-created after a failed test and when the store changes.
+/// </summary>
 public sealed class StoreCluster : IAsyncDisposable
 {
     public static readonly TimeSpan TimedLease = TimeSpan.FromSeconds(1);
 
-    /// <summary>Long enough for a leader to keep its term most of the time while other tests occupy the cores.</summary>
+    /// <summary>
+    /// Long enough for a leader to keep its term most of the time while other tests occupy the cores.
+    /// </summary>
     private static readonly TimeSpan s_untimedLease = TimeSpan.FromSeconds(2);
 
     private Cluster? _cluster;

@@ -4,7 +4,7 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Faults;
 
-/// <summary>One occurrence of a fault: who led when it began, and what was measured.</summary>
+/// <summary>One injection of a fault, with the leader at its start and the measured recovery.</summary>
 internal sealed class Strike
 {
     private readonly Fault _fault;
@@ -25,38 +25,43 @@ internal sealed class Strike
 
     public Random Random { get; }
 
-    /// <summary>Whether time bounds are asserted, which requires an idle machine. Safety and eventual progress always are.</summary>
+    /// <summary>
+    /// Whether time bounds are asserted, which requires an idle machine. Safety and eventual progress always are.
+    /// </summary>
     public bool Timed { get; }
 
     /// <summary>
-    /// How long two leaders may overlap after the server has ended the old leader's session: until the old leader notices, which
-    /// is at the end of its trust window at the latest.
+    /// How long two leaders may overlap after the server has ended the old leader's session: until the old leader
+    /// notices, which is at the end of its trust window at the latest.
     /// </summary>
     public TimeSpan SessionEndOverlap => Timed ? Bounds.SessionEnded : Trust;
 
     public TimeSpan Lease => Cluster.Lease;
 
-    /// <summary>Until when a leader trusts at most after the last request that was answered.</summary>
+    /// <summary>How long a leader may continue to lead after its last successful request.</summary>
     public TimeSpan Trust => Lease - Lease / 10;
 
     public Node Leader { get; }
 
     public long Term { get; }
 
-    public IHarmedServer Server => Cluster.Ground.Server ?? throw new InvalidOperationException("This store is no server.");
+    public IHarmedServer Server => Cluster.Ground.Server ?? throw new InvalidOperationException("This store has no server.");
 
     public IReadOnlyList<Node> Followers => [.. Cluster.Nodes.Where(n => n != Leader)];
 
-    /// <summary>How long after what was counted from somebody led again; null where nobody had to.</summary>
+    /// <summary>The measured recovery time, or null if the fault required no recovery.</summary>
     public TimeSpan? Recovery { get; private set; }
 
-    /// <summary>For how long nobody led, as far as the recorder can tell; null where the term went on.</summary>
+    /// <summary>The time without a leader, as far as the recording shows, or null if the term continued.</summary>
     public TimeSpan? Gap { get; private set; }
 
-    /// <summary>When it began.</summary>
+    /// <summary>When the injection started.</summary>
     public TimeSpan BeganAt { get; } = RunClock.Now;
 
-    /// <summary>Why it says nothing and has to be struck once more, such as that the machine was busy when something was late; null where it counts.</summary>
+    /// <summary>
+    /// Why the result is inconclusive and the fault must be injected again, such as a stall of the machine. Null if the
+    /// result counts.
+    /// </summary>
     public string? Inconclusive { get; private set; }
 
     private TimeSpan Bound => _fault.BoundOn(Cluster.Ground.Store, Lease) + (Cluster.Ground.WaitsForExpiry ? Lease : TimeSpan.Zero);
@@ -65,7 +70,8 @@ internal sealed class Strike
         new(cluster, fault, await cluster.SettledAsync(), random, again, timed);
 
     /// <summary>
-    /// Injects the fault and restores the cluster. A timed measurement that the machine disturbed is repeated once, and then counts.
+    /// Injects the fault and restores the cluster. A timed measurement that the machine disturbed is repeated once, and
+    /// then counts.
     /// </summary>
     public async Task<Strike> RunToRestAsync()
     {
@@ -79,26 +85,29 @@ internal sealed class Strike
         return again;
     }
 
-    /// <summary>Somebody has to lead in another term, within the fault's bound.</summary>
+    /// <summary>Expects a leader in a different term within the fault's bound.</summary>
     public Task<Reign> NextTermAsync(TimeSpan since) => LedAgainAsync(since, exceptTerm: Term);
 
     /// <summary>
-    /// Somebody has to lead, in whichever term, within the fault's bound. What is left of the old leader's trust is no
-    /// recovery: its term counts when it goes on for a lease.
+    /// Expects a leader in any term within the fault's bound. The rest of the old leader's trust window is not a
+    /// recovery, so its term counts only if it continues for a full lease duration.
     /// </summary>
     public Task<Reign> SomebodyAsync(TimeSpan since) => LedAgainAsync(since, oldTerm: Term);
 
-    /// <summary>The term has to go on: its leader still leads in it, for a while longer.</summary>
+    /// <summary>Expects the original leader to still lead in the same term.</summary>
     public async Task SameTermAsync()
     {
         var since = RunClock.Now;
         var (next, _, late) = await Cluster.LedAgainAsync(_fault.Name, since, Bound);
-        // A leader that was not run in time has to give up.
-        var lost = $"{_fault.Name}: the term {Term} of {Leader.Label} was lost, {next.Process} leads in {next.Term}";
+        // A leader that the machine did not schedule in time must step down, so a stall makes the result inconclusive.
+        var lost = $"{_fault.Name}: {Leader.Label} lost term {Term}, and {next.Process} leads in term {next.Term}";
         Judge(BeganAt, since, next.Term != Term ? lost : Timed ? late : null, spoiltBy: Lease / 10);
     }
 
-    /// <summary>Records a failure, unless a measured stall of the machine explains it. The strike is then <see cref="Inconclusive"/>.</summary>
+    /// <summary>
+    /// Records a failure, unless a measured stall of the machine explains it. The result is then
+    /// <see cref="Inconclusive"/>.
+    /// </summary>
     public void Judge(TimeSpan from, TimeSpan to, string? late, TimeSpan? spoiltBy = null)
     {
         if (late is null)
@@ -109,7 +118,9 @@ internal sealed class Strike
             Cluster.Recording.Late(to, late);
     }
 
-    /// <summary>The fault did not come about: it has to be struck once more, and then it counts.</summary>
+    /// <summary>
+    /// Reports that the fault did not take effect. The first time is inconclusive; on the retry it is a failure.
+    /// </summary>
     public void Miss(string what)
     {
         if (_again)
@@ -118,18 +129,22 @@ internal sealed class Strike
             Inconclusive = what;
     }
 
-    /// <summary>Nobody may have led later than trust lasts after an instant from which on no request was answered.</summary>
+    /// <summary>
+    /// Checks that no leader outlasted its trust window, counted from the time after which no request could succeed.
+    /// </summary>
     public void NobodyLongerThanTrust(TimeSpan since)
     {
         foreach (var reign in Cluster.Recording.Reigns.Where(r => r.LastSure > since + Trust && r.Start < since))
-            Cluster.Recording.Found(since, $"{reign.Process} led {(reign.LastSure - since).TotalMilliseconds:0} ms after the last request that could be answered; trust is {Trust.TotalMilliseconds:0} ms");
+            Cluster.Recording.Found(since, $"{reign.Process} led {(reign.LastSure - since).TotalMilliseconds:0} ms after the last request that could succeed; the trust window is {Trust.TotalMilliseconds:0} ms");
     }
 
     public static Task WaitAsync(TimeSpan time) => Task.Delay(time);
 
     public static Task WaitUntilAsync(TimeSpan instant) => instant - RunClock.Now is { Ticks: > 0 } left ? Task.Delay(left) : Task.CompletedTask;
 
-    /// <summary>Waits, so that the fault meets any phase between two renewals; answers the instant.</summary>
+    /// <summary>
+    /// Waits a random time so that the fault can occur at any point between two renewals, and returns the current time.
+    /// </summary>
     public async Task<TimeSpan> RandomPhaseAsync()
     {
         await Task.Delay(Lease * Random.NextDouble());
@@ -138,7 +153,7 @@ internal sealed class Strike
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"led again after {Recovery?.TotalMilliseconds:0} ms (bound {Bound.TotalMilliseconds:0}), nobody led for {Gap?.TotalMilliseconds:0} ms; {Cluster.Recording.Samples} answers, {Cluster.Recording.Writes} reads of the register so far");
+        $"recovered after {Recovery?.TotalMilliseconds:0} ms (bound {Bound.TotalMilliseconds:0}), no leader for {Gap?.TotalMilliseconds:0} ms; {Cluster.Recording.Samples} status samples, {Cluster.Recording.Writes} reads of the register so far");
 
     private async Task<Reign> LedAgainAsync(TimeSpan since, long exceptTerm = 0, long oldTerm = 0)
     {

@@ -2,7 +2,9 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>Every fault on every store that it can affect, within the recovery times that <c>docs/how-it-works.md</c> states.</summary>
+/// <summary>
+/// Every fault on every store that it can affect, within the recovery times that the documentation states.
+/// </summary>
 [Collection(FaultTestsAlone.Name), FullTier]
 public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreCluster>
 {
@@ -14,7 +16,9 @@ public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreC
            select (store, fault.Name),
     ];
 
-    /// <remarks>Rows that are not enumerated during discovery run in order, so each store's cluster starts once.</remarks>
+    /// <remarks>
+    /// Rows that are not enumerated during discovery run in order, so each store's cluster starts once.
+    /// </remarks>
     [Theory, MemberData(nameof(Faults), DisableDiscoveryEnumeration = true)]
     public Task The_election_stays_safe_and_recovers_within_its_bound(string store, string fault) => cluster.StrikeAsync(store, fault, timed: true);
 }

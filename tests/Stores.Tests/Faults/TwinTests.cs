@@ -2,19 +2,22 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults;
 
-/// <summary>Several processes under one node id: a copied configuration, or a node that is started again before the last one is gone.</summary>
+/// <summary>
+/// Several processes with the same node ID, as with a copied configuration or a node that restarts before its previous
+/// process has exited.
+/// </summary>
 public sealed class TwinTests
 {
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public Task Never_both_lead_on_redis() => RunAsync("redis", kills: 1);
+    public Task Processes_with_the_same_node_id_never_lead_concurrently_on_Redis() => RunAsync("redis", kills: 1);
 
     [Theory, FullTier]
     [InlineData("postgres")]
     [InlineData("etcd")]
     [InlineData("file")]
-    public Task Never_both_lead(string store) => RunAsync(store, kills: 3);
+    public Task Processes_with_the_same_node_id_never_lead_concurrently(string store) => RunAsync(store, kills: 3);
 
     private static async Task RunAsync(string store, int kills)
     {
@@ -23,13 +26,13 @@ public sealed class TwinTests
         {
             var strike = await Strike.BeginAsync(cluster, FaultTable.Find("leader killed"), new Random(round), again: true, timed: TimingBounds.Enforced);
             var killed = strike.Leader.Process.Kill();
-            // At once: the seat is still that of the same node id, in an earlier life.
+            // Restart immediately, while an earlier incarnation of the same node ID still holds the lease.
             await strike.Leader.StartAsync();
             var next = await strike.NextTermAsync(killed);
             Assert.True(next.Term > strike.Term);
         }
 
-        // A frozen one wakes up to a seat that its own name holds.
+        // A frozen process resumes to find the lease held under its own node ID.
         var frozen = await Strike.BeginAsync(cluster, FaultTable.Find("leader frozen for three leases"), new Random(0), timed: TimingBounds.Enforced);
         await frozen.RunToRestAsync();
         await cluster.CheckJobsAsync();

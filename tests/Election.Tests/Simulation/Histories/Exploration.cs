@@ -3,22 +3,27 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Many histories, each from a seed of its own, on as many threads as are asked for.</summary>
+/// <summary>Runs many histories, one per seed, on the requested number of threads.</summary>
 internal static class Exploration
 {
     private const int MostFailures = 8;
 
-    /// <summary>The files' histories take the longest, because each operation is a request; so they are fewer.</summary>
+    /// <summary>
+    /// The rotation of stores. File histories are the slowest, because each file operation is a request, so they occur
+    /// less often.
+    /// </summary>
     private static readonly StoreKind[] s_kinds = [StoreKind.Lease, StoreKind.Session, StoreKind.Lease, StoreKind.Session, StoreKind.Folder, StoreKind.Queue];
 
-    /// <summary>Which store the history of a seed has, where nobody says.</summary>
+    /// <summary>Returns the store that a seed uses by default.</summary>
     public static StoreKind KindOf(ulong seed) => s_kinds[seed % (ulong)s_kinds.Length];
 
-    /// <summary>One history; null when no checker found anything.</summary>
+    /// <summary>Runs one history. Returns null if no invariant was violated.</summary>
     public static Failure? Run(ulong seed, StoreKind kind, WorldMistake mistake = WorldMistake.None) =>
         new History(PlanDrawing.Draw(seed, kind, mistake)).Run();
 
-    /// <summary>Histories from a first seed on, until their number, the time or a few failures end it.</summary>
+    /// <summary>
+    /// Runs consecutive seeds until the count, the time limit or the maximum number of failures is reached.
+    /// </summary>
     public static Figures Explore(
         ulong firstSeed, int count, TimeSpan limit, int threads, StoreKind? only = null, WorldMistake mistake = WorldMistake.None, int enough = MostFailures)
     {
@@ -48,7 +53,7 @@ internal static class Exploration
     }
 }
 
-/// <summary>What came of an exploration. Safe for use by several threads until it is read.</summary>
+/// <summary>The statistics and failures of an exploration. Several threads may add to it before it is read.</summary>
 internal sealed class Figures
 {
     private readonly Lock _gate = new();

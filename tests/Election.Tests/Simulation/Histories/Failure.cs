@@ -1,14 +1,14 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>What a checker found in a history.</summary>
-/// <param name="Checker">Which rule was broken.</param>
-/// <param name="Message">How.</param>
-/// <param name="Plan">The history; its seed replays it.</param>
-/// <param name="Lines">Its last events.</param>
-/// <param name="Hash">Over all of its events.</param>
+/// <summary>An invariant violation that a checker found in a history.</summary>
+/// <param name="Checker">The name of the checker.</param>
+/// <param name="Message">A description of the violation.</param>
+/// <param name="Plan">The plan of the history. Its seed replays the failure.</param>
+/// <param name="Lines">The last events of the history.</param>
+/// <param name="Hash">A hash of all events of the history.</param>
 internal sealed record Failure(string Checker, string Message, Plan Plan, IReadOnlyList<string> Lines, ulong Hash)
 {
-    /// <summary>For the output of a test.</summary>
+    /// <summary>Formats the failure for test output.</summary>
     public string Text() => string.Join(
         Environment.NewLine,
         [

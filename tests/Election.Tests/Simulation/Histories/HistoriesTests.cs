@@ -2,19 +2,22 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Nobody trusts an elector that was only shown to work: thousands of histories try to break it.</summary>
+/// <summary>Runs randomized fault histories in the deterministic simulation and checks every invariant.</summary>
 /// <remarks>
-/// The first seed is fixed, so that a run does the same each time. A longer run, or one of other seeds, is
-/// <c>HISTORIES=1000000 FIRST_SEED=500000 dotnet test tests/Election.Tests --filter Histories_keep_every_rule</c>, with
-/// <c>ONLY_STORE=Folder</c> of one kind of store; a failure says how to replay it.
+/// The first seed is fixed, so every run is identical. To run more or different seeds, use <c>HISTORIES=1000000
+/// FIRST_SEED=500000 dotnet test tests/Election.Tests --filter Random_histories</c>. Add <c>ONLY_STORE=Folder</c> to
+/// restrict the run to one kind of store. A failure prints its replay command.
 /// </remarks>
 public sealed class HistoriesTests(ITestOutputHelper output)
 {
     private const int Usual = 300;
 
-    /// <remarks>In <c>./test all</c>, <c>HISTORIES</c> is meant for <see cref="LongHistoriesTests"/>, which has the cores to itself.</remarks>
+    /// <remarks>
+    /// In <c>./test all</c>, <c>HISTORIES</c> applies only to <see cref="LongHistoriesTests"/>, which runs with no
+    /// other tests.
+    /// </remarks>
     [Fact]
-    public void Histories_keep_every_rule() => Explore(output, TimingBounds.Enforced ? Usual : FromEnvironment("HISTORIES", Usual));
+    public void Random_histories_satisfy_every_invariant() => Explore(output, TimingBounds.Enforced ? Usual : FromEnvironment("HISTORIES", Usual));
 
     [Theory]
     [InlineData(39090, StoreKind.Lease)]
@@ -44,7 +47,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(61227, StoreKind.Session)]
     [InlineData(93609, StoreKind.Session)]
     [InlineData(87796, StoreKind.Folder)]
-    public void A_history_beyond_the_usual_ones_that_once_failed_keeps_every_rule(int seed, object store) =>
+    public void A_regression_seed_satisfies_every_invariant(int seed, object store) =>
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 
     [Fact]
@@ -79,7 +82,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
 
     internal static void Explore(ITestOutputHelper output, ulong count)
     {
-        // The default run leaves a core to the tests beside it, which hold real leases.
+        // The default run leaves one core to the concurrent tests, which hold real leases.
         var threads = count > Usual ? 2 : 1;
         var only = Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store ? Enum.Parse<StoreKind>(store) : (StoreKind?)null;
         var figures = Exploration.Explore(FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads, only);
@@ -93,8 +96,8 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         var seed = failure.Plan.Seed;
         Assert.Fail(
             $"""
-            seed {seed} breaks {failure.Checker}; to replay it:
-            HISTORIES=1 FIRST_SEED={seed} ONLY_STORE={failure.Plan.Kind} dotnet test tests/Election.Tests --filter Histories_keep_every_rule
+            seed {seed} violates {failure.Checker}; to replay it:
+            HISTORIES=1 FIRST_SEED={seed} ONLY_STORE={failure.Plan.Kind} dotnet test tests/Election.Tests --filter Random_histories
             {string.Join(Environment.NewLine, figures.Failures.Skip(1).Select(f => $"also seed {f.Plan.Seed} ({f.Plan.Kind}): {f.Checker}: {f.Message}"))}
             {Shrinking.Shrink(failure).Text()}
             """);

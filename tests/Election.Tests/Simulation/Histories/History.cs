@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// One run of a plan: real candidates, jobs and stores, a simulated server, simulated time, all on one thread. Time moves only
-/// when nobody has anything to do; after each step the checkers look.
+/// One run of a plan: real candidates, jobs and store clients against a simulated server, in simulated time and on one
+/// thread. Time advances only when nothing is ready to run. The checkers run after each step.
 /// </summary>
 internal sealed class History
 {
@@ -49,7 +49,7 @@ internal sealed class History
 
     public TrueTime Time { get; } = new();
 
-    /// <summary>Those of the <see cref="Breaks"/> in which the store lost its data.</summary>
+    /// <summary>The subset of <see cref="Breaks"/> in which the store lost its data.</summary>
     public List<(long At, bool Told)> DataLosses { get; } = [];
 
     public int Thread { get; }
@@ -64,38 +64,47 @@ internal sealed class History
 
     public FencedRegister Register { get; }
 
-    /// <summary>The one that all rules are for, and where elections share sessions some more.</summary>
+    /// <summary>
+    /// The main election, to which all invariants apply, followed by the side elections that share its sessions.
+    /// </summary>
     public IEnumerable<string> Elections => s_elections.Take(1 + _plan.Sides);
 
     public SideElections? Sides { get; }
 
     public IReadOnlyList<Node> Nodes { get; }
 
-    /// <summary>Every leadership so far, in the order in which they began.</summary>
+    /// <summary>All leaderships so far, in the order in which they started.</summary>
     public List<Reign> Reigns { get; } = [];
 
-    /// <summary>When the store granted a token.</summary>
+    /// <summary>The time at which the store granted each token.</summary>
     public Dictionary<long, long> GrantedAt { get; } = [];
 
-    /// <summary>Which term a candidate knew to be alive when it was granted its own.</summary>
+    /// <summary>For each granted token, the terms that its candidate knew to be live.</summary>
     public Dictionary<long, IReadOnlyList<long>> KnewOf { get; } = [];
 
-    /// <summary>When the store lost what it had promised to keep, and whether those connected could hear of it.</summary>
+    /// <summary>
+    /// When the store lost acknowledged state (data or locks), and whether connected clients could notice it.
+    /// </summary>
     public List<(long At, bool Told)> Breaks { get; } = [];
 
-    /// <summary>Which node said of which term, when the store broke its word, that it lasts until when, in true time.</summary>
+    /// <summary>
+    /// The term that each follower saw when the store lost its data, and when it expected that term to expire, in true
+    /// time.
+    /// </summary>
     public List<(Host Host, long At, long Term, long Until)> Told { get; } = [];
 
-    /// <summary>Whether a node asked etcd for the time in vain.</summary>
+    /// <summary>Whether a node's request for etcd's time has failed.</summary>
     public bool LostTheTime { get; set; }
 
-    /// <summary>The faults that act now.</summary>
+    /// <summary>The faults that are currently active.</summary>
     public List<Fault> ActingFaults { get; } = [];
 
-    /// <summary>Since when nothing has disturbed the store itself; null while something does.</summary>
+    /// <summary>The time since which the store's server has been free of faults, or null while one is active.</summary>
     public long? StoreCalmSince => _storeDisturbances > 0 ? null : _storeCalmSince;
 
-    /// <summary>Since when nothing has disturbed anybody; null while something does. Orderly changes do not.</summary>
+    /// <summary>
+    /// The time since which no fault has been active, or null while one is. Operator actions do not count.
+    /// </summary>
     public long? CalmSince => _disturbances > 0 ? null : _calmSince;
 
     public int Steps { get; private set; }
@@ -125,7 +134,7 @@ internal sealed class History
         return Failure;
     }
 
-    /// <summary>Ends the history with what a checker found.</summary>
+    /// <summary>Ends the history with an invariant violation. Only the first one is kept.</summary>
     public void Fail(string checker, string message)
     {
         if (Failure is not null)
@@ -135,18 +144,20 @@ internal sealed class History
         _over = true;
     }
 
-    /// <summary>Nothing more is to be seen.</summary>
+    /// <summary>Ends the history after the current step.</summary>
     public void End() => _over = true;
 
-    public void Escaped(string where) => Fail("OneThread", $"something left the thread of the world: {where}");
+    public void Escaped(string where) => Fail("OneThread", $"code ran outside the simulation thread: {where}");
 
-    /// <summary>Two leaders are the store's fault from now on, for a while.</summary>
-    /// <param name="how">What it did.</param>
-    /// <param name="told">Whether those that are connected hear of it.</param>
-    /// <param name="losesTerm">It does not know of the last term any more; who knows of it must not take its seat.</param>
+    /// <summary>Records that the store lost acknowledged state, which permits two leaders for a limited time.</summary>
+    /// <param name="how">A description of the cause.</param>
+    /// <param name="told">Whether connected clients notice the loss.</param>
+    /// <param name="losesTerm">
+    /// Whether the store lost the last term. A candidate that knows that term is live must still not acquire the lease.
+    /// </param>
     public void StoreBrokeItsWord(string how, bool told = true, bool losesTerm = false)
     {
-        Log.Note($"the store broke its word: {how}");
+        Log.Note($"the store lost acknowledged state: {how}");
         Breaks.Add((Time.Now, told));
         if (!losesTerm)
             return;
@@ -158,10 +169,10 @@ internal sealed class History
         }
     }
 
-    /// <summary>The store granted the seat.</summary>
-    /// <param name="who">To whom.</param>
-    /// <param name="token">The new term.</param>
-    /// <param name="known">Terms whose end, as far as the candidate was told, had not come when it asked.</param>
+    /// <summary>Reports that the store granted the lease.</summary>
+    /// <param name="who">The ID of the candidate.</param>
+    /// <param name="token">The token of the new term.</param>
+    /// <param name="known">The terms that the candidate considered live when it sent its request.</param>
     public void Granted(string who, long token, IReadOnlyList<long> known)
     {
         Log.Note($"granted {token} to {who}");
@@ -178,7 +189,7 @@ internal sealed class History
             checker.Released(token);
     }
 
-    /// <summary>What some checker still waits for; null when nothing.</summary>
+    /// <summary>Returns the first liveness condition that a checker is still waiting for, or null.</summary>
     public string? Outstanding()
     {
         foreach (var checker in _checkers)
@@ -190,7 +201,7 @@ internal sealed class History
         return null;
     }
 
-    /// <summary>A node sent a request.</summary>
+    /// <summary>Reports that a node sent a request.</summary>
     public void Sent(int node, string what)
     {
         Log.Sent(node, what);
@@ -198,7 +209,7 @@ internal sealed class History
             checker.Sent(node, what);
     }
 
-    /// <summary>A request was carried out by the store.</summary>
+    /// <summary>Reports that the store executed a request.</summary>
     public void Served(int node, string what)
     {
         Log.Served(node, what);
@@ -206,29 +217,29 @@ internal sealed class History
             checker.Served(node, what);
     }
 
-    /// <summary>Work of a leader began to run.</summary>
+    /// <summary>Reports that a run of leader work started.</summary>
     public void Started(WorkRun run)
     {
-        Log.Note($"node {run.Node.Index} runs {run.What} under {run.Leadership.Token}");
+        Log.Note($"node {run.Node.Index} runs {run.What} in term {run.Leadership.Token}");
         foreach (var checker in _checkers)
             checker.Started(run);
     }
 
-    /// <summary>The store's ledger took a value.</summary>
+    /// <summary>Reports that the store accepted a write to the ledger.</summary>
     public void Recorded(Term term, string key, string value)
     {
         foreach (var checker in _checkers)
             checker.Recorded(term, key, value);
     }
 
-    /// <summary>The store lost its ledger.</summary>
+    /// <summary>Reports that the store lost its ledger.</summary>
     public void Forgot()
     {
         foreach (var checker in _checkers)
             checker.Forgot();
     }
 
-    /// <summary>Whether the store broke its word after it had granted the older of two terms.</summary>
+    /// <summary>Whether the store lost acknowledged state after it granted the older of two terms.</summary>
     public bool Excuses(Leadership one, Leadership other) => Math.Min(GrantOf(one), GrantOf(other)) is var first && Breaks.Exists(b => b.At >= first);
 
     private long GrantOf(Leadership held) => Reigns.Find(r => r.Leadership == held)?.GrantedAt ?? Time.Now;
@@ -242,14 +253,14 @@ internal sealed class History
     public void Began(Reign reign)
     {
         Reigns.Add(reign);
-        Log.Note($"node {reign.Node.Index} leads with {reign.Token}");
+        Log.Note($"node {reign.Node.Index} leads in term {reign.Token}");
         foreach (var checker in _checkers)
             checker.Began(reign);
     }
 
     public void Ended(Reign reign)
     {
-        Log.Note($"node {reign.Node.Index} ended {reign.Token}: {reign.Leadership.EndedBecause}");
+        Log.Note($"node {reign.Node.Index} ended term {reign.Token}: {reign.Leadership.EndedBecause}");
         foreach (var checker in _checkers)
             checker.Ended(reign);
     }
@@ -300,7 +311,7 @@ internal sealed class History
         {
             if (++Steps > MostSteps || ++inThisInstant > MostStepsInOneInstant)
             {
-                Fail("TimeGoesOn", $"{Steps} steps, {inThisInstant} of them at {Time.Now}: something is busy without waiting");
+                Fail("TimeAdvances", $"{Steps} steps, {inThisInstant} of them at {Time.Now}: some code is in a busy loop");
                 return;
             }
 

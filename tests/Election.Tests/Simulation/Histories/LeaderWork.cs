@@ -3,8 +3,8 @@ using AspireElection.Jobs;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// What a leader does: it writes to a fenced register all the time, applies a migration once, and warms a cache each
-/// period. What it knows of itself is for the checkers.
+/// The simulated workload of a leader: it writes continuously to a fenced register, applies a migration once and warms
+/// a cache periodically. It tracks its runs for the checkers.
 /// </summary>
 internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dice)
 {
@@ -18,7 +18,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
     private readonly Connection _register = node.RegisterConnection!;
     private readonly Host _host = node.Host!;
 
-    /// <summary>Runs of the work that have not ended.</summary>
+    /// <summary>The runs that are in progress.</summary>
     public List<WorkRun> Running { get; } = [];
 
     public TimeSpan Period => plan.Lease * LeasesInAPeriod;
@@ -50,7 +50,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
                     await PauseAsync(plan.Lease * dice.Between(0.1, 2.0), CancellationToken.None);
                     break;
                 case WorkStyle.Throws:
-                    throw new InvalidOperationException("This work throws when it is told to stop.");
+                    throw new InvalidOperationException("Injected failure: the work throws when it is canceled.");
             }
         }
         finally
@@ -66,7 +66,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
         {
             await Task.Delay(plan.Lease * dice.Between(0.01, 0.5), _host.Clock, stopping);
             if (dice.Hits(0.1))
-                throw new InvalidOperationException("This run of the job fails.");
+                throw new InvalidOperationException("Injected failure of a job run.");
             await SendAndWaitAsync(context.Leadership, Effect);
             return JobOutcome.Done;
         }
@@ -106,7 +106,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
         }
         catch (OperationCanceledException)
         {
-            // Whoever waits looks at its tokens next.
+            // The caller checks its cancellation tokens next.
         }
     }
 
@@ -118,7 +118,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
         }
         catch (Exception exception) when (exception is StaleTermException or StoreUnavailableException or TimeoutException)
         {
-            // Refused or lost; what counts is what the register took.
+            // The write was rejected or lost. The checkers only consider writes that the register accepted.
         }
     }
 
@@ -134,5 +134,5 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
     }
 }
 
-/// <summary>One run of a leader's work that has not ended.</summary>
+/// <summary>A run of leader work that is in progress.</summary>
 internal sealed record WorkRun(string What, Node Node, Host Host, Leadership Leadership, long StartedAt);

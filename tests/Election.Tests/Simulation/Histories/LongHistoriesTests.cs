@@ -6,5 +6,5 @@ namespace AspireElection.Tests.Simulation.Histories;
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Many_histories_keep_every_rule() => HistoriesTests.Explore(output, HistoriesTests.FromEnvironment("HISTORIES", 20_000));
+    public void Many_histories_satisfy_every_invariant() => HistoriesTests.Explore(output, HistoriesTests.FromEnvironment("HISTORIES", 20_000));
 }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A node over all its lives: each start is a new process with a new incarnation.</summary>
+/// <summary>A simulated node across restarts. Each start creates a new process with a new incarnation.</summary>
 internal sealed class Node
 {
     private readonly History _history;
@@ -30,7 +30,7 @@ internal sealed class Node
 
     public long WallOffset { get; private set; }
 
-    /// <summary>Its present life; null while it has none.</summary>
+    /// <summary>The current process, or null while the node is down.</summary>
     public Host? Host { get; private set; }
 
     public Connection? Connection { get; private set; }
@@ -41,25 +41,25 @@ internal sealed class Node
 
     public LeaderWork? Work { get; private set; }
 
-    /// <summary>Its candidates of the other elections.</summary>
+    /// <summary>The node's candidates in the side elections.</summary>
     public IReadOnlyList<SideNode> Sides { get; private set; } = [];
 
-    /// <summary>The leadership that it believes in now.</summary>
+    /// <summary>The leadership that the node currently reports, if any.</summary>
     public Reign? Reign { get; private set; }
 
-    /// <summary>When its present life began, in true time.</summary>
+    /// <summary>When the current process started, in true time.</summary>
     public long StartedAt { get; private set; }
 
-    /// <summary>When an operator last resigned it.</summary>
+    /// <summary>When an operator last forced the node to resign.</summary>
     public long ResignedAt { get; private set; } = long.MinValue;
 
-    /// <summary>When it last stopped believing that it leads; what follows its term may take it a while.</summary>
+    /// <summary>When the node last stepped down. The cleanup after a term may take longer.</summary>
     public long LedUntil { get; private set; } = long.MinValue;
 
-    /// <summary>It was told to stop, and does so now.</summary>
+    /// <summary>Whether the node is shutting down gracefully.</summary>
     public bool IsLeaving { get; private set; }
 
-    /// <summary>It takes part: started, neither crashed nor leaving.</summary>
+    /// <summary>Whether the node has started and has neither crashed nor begun to shut down.</summary>
     public bool TakesPart => Candidate is not null && !IsLeaving;
 
     public int Priority
@@ -68,7 +68,7 @@ internal sealed class Node
         set
         {
             _priority = value;
-            // The newest, in whichever order these are run.
+            // The callback reads the field, so the latest value wins even if callbacks are reordered.
             if (Candidate is { } candidate && Host is { } host)
                 host.Post(_ => candidate.Priority = _priority, null);
         }
@@ -89,7 +89,7 @@ internal sealed class Node
         host.Post(_ => Begin(host, dice.For(4)), null);
     }
 
-    /// <summary>Stops in an orderly way; the process ends then.</summary>
+    /// <summary>Shuts the node down gracefully and then ends its process.</summary>
     public void Leave()
     {
         if (Candidate is not { } candidate || Host is not { } host || IsLeaving)
@@ -120,7 +120,7 @@ internal sealed class Node
             host.Clock.WallOffset = TimeSpan.FromTicks(WallOffset);
     }
 
-    /// <summary>Its candidate of another election; null where it has none now.</summary>
+    /// <summary>Returns the node's candidate in a side election, or null if it currently has none.</summary>
     public SideNode? Side(string election)
     {
         foreach (var side in Sides)
@@ -132,7 +132,7 @@ internal sealed class Node
         return null;
     }
 
-    /// <summary>Sees whether it believes that it leads; asked after each step.</summary>
+    /// <summary>Records any change in the node's leadership. Called after each step.</summary>
     public void Look()
     {
         if (Candidate is not { } candidate || !Host!.Runs)
@@ -147,7 +147,7 @@ internal sealed class Node
 
         if (candidate.Leadership is not { } held)
         {
-            _history.Fail("BeliefHasATerm", $"node {Index} says that it leads and holds no leadership");
+            _history.Fail("LeaderHasLeadership", $"node {Index} reports IsLeader, but its Leadership is null");
             return;
         }
 
@@ -158,7 +158,7 @@ internal sealed class Node
         _history.Began(Reign);
     }
 
-    /// <summary>The world ends: nothing of it must stay behind in what is static.</summary>
+    /// <summary>Removes the node's candidates from static telemetry state when the history ends.</summary>
     public void Forget()
     {
         foreach (var candidate in _candidates)
@@ -182,7 +182,7 @@ internal sealed class Node
 
     private SideNode BeginSide(Host host, IElectionStore store, string election, int place, Dice dice)
     {
-        // Others are the best there, so that not all elections are led by one.
+        // Rotate the priorities so that one node does not lead all elections.
         var priority = _plan.Nodes[(Index + place) % _plan.Nodes.Count].Priority;
         var candidate = new Candidate(election, store, OptionsOf(priority), null, host.Clock, host.Threads, dice);
         _candidates.Add(candidate);
@@ -219,7 +219,9 @@ internal sealed class Node
         Gone();
     }
 
-    /// <summary>The process has ended; the other side hears of it unless the connection is cut.</summary>
+    /// <summary>
+    /// Cleans up after the process has exited. The servers notice the exit unless the node is partitioned.
+    /// </summary>
     private void Gone()
     {
         EndReign();

@@ -1,20 +1,18 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Histories in terms of plain types, for whoever loads this assembly with another build of the library: a mutated one,
-/// of which a checker has to notice what is wrong.
+/// The entry point for mutation tests, which load this assembly against a mutated build of the library. It uses only
+/// primitive types, so that it can be called across load contexts.
 /// </summary>
 internal static class Prove
 {
-    /// <summary>
-    /// Runs histories one after the other on this thread.
-    /// </summary>
-    /// <param name="firstSeed">The seed of the first; the others follow.</param>
-    /// <param name="count">How many at most.</param>
-    /// <param name="secondsLimit">For how long at most.</param>
-    /// <param name="storeKind">A <see cref="StoreKind"/>; empty for all in turn.</param>
-    /// <param name="mistake">A <see cref="WorldMistake"/> to build into the world; empty for none.</param>
-    /// <returns>Null when no checker found anything, else <c>checker|seed|message</c>.</returns>
+    /// <summary>Runs histories sequentially on the calling thread until one fails.</summary>
+    /// <param name="firstSeed">The first of the consecutive seeds.</param>
+    /// <param name="count">The maximum number of histories.</param>
+    /// <param name="secondsLimit">The time limit, in seconds.</param>
+    /// <param name="storeKind">The name of a <see cref="StoreKind"/>, or empty to rotate through all of them.</param>
+    /// <param name="mistake">The name of a <see cref="WorldMistake"/> to enable, or empty for none.</param>
+    /// <returns><c>checker|seed|message</c>, or null if no invariant was violated.</returns>
     public static string? FirstFailure(ulong firstSeed, int count, double secondsLimit, string storeKind, string mistake)
     {
         var wrong = mistake.Length == 0 ? WorldMistake.None : Enum.Parse<WorldMistake>(mistake);
@@ -29,7 +27,7 @@ internal static class Prove
         return null;
     }
 
-    /// <summary>All that is known of one history that failed, for people; null when it did not.</summary>
+    /// <summary>Runs one history and returns its full failure report, or null if it passed.</summary>
     public static string? Tell(ulong seed, string storeKind, string mistake) =>
         Exploration.Run(seed, Enum.Parse<StoreKind>(storeKind), Enum.Parse<WorldMistake>(mistake))?.Text();
 }

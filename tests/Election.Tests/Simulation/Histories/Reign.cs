@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>One leadership as the world saw it, in true time.</summary>
+/// <summary>One leadership as the simulation observed it, in true time.</summary>
 internal sealed class Reign(Node node, Leadership leadership, long beganAt)
 {
     public Node Node => node;
@@ -13,9 +13,12 @@ internal sealed class Reign(Node node, Leadership leadership, long beganAt)
 
     public long BeganAt => beganAt;
 
-    /// <summary>When the store granted it; over a store without a clock that lost its data a later one may have the same token.</summary>
+    /// <summary>
+    /// When the store granted the lease. It is kept here because a store without a clock may reuse a token after a data
+    /// loss.
+    /// </summary>
     public long GrantedAt { get; init; }
 
-    /// <summary>When its node was first seen not to believe in it any more; null while it does.</summary>
+    /// <summary>When the node was first observed to have stepped down, or null while it leads.</summary>
     public long? EndedAt { get; set; }
 }

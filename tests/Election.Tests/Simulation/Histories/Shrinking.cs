@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Makes a failing history short: leaves out faults and nodes while the same checker still fails. Bounded; what is left
-/// need not be the shortest.
+/// Shrinks a failing history by removing faults and nodes as long as the same checker still fails. The number of runs
+/// is limited, so the result may not be minimal.
 /// </summary>
 internal static class Shrinking
 {

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A candidate of one more election in the process of a node, where elections share sessions.</summary>
+/// <summary>A node's candidate in a side election, which shares sessions with the main election.</summary>
 internal sealed class SideNode(History history, Node node, Host host, string election, int priority, Candidate candidate)
 {
     public Node Node => node;
@@ -13,12 +13,12 @@ internal sealed class SideNode(History history, Node node, Host host, string ele
 
     public Candidate Candidate => candidate;
 
-    /// <summary>The leadership that it believes in now.</summary>
+    /// <summary>The leadership that the candidate currently reports, if any.</summary>
     public Leadership? Held { get; private set; }
 
     public void Resign() => host.Post(_ => _ = candidate.ResignAsync(), null);
 
-    /// <summary>Sees whether it believes that it leads; asked after each step.</summary>
+    /// <summary>Records any change in the candidate's leadership. Called after each step.</summary>
     public void Look()
     {
         if (!host.Runs)

@@ -6,12 +6,12 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>Some nodes, the place of their election, and everything that is recorded of them.</summary>
+/// <summary>A set of real node processes, their store, and the recording of their behavior.</summary>
 internal sealed class Cluster : IAsyncDisposable
 {
     /// <summary>
-    /// What a process may use more later than at its first rest. On PostgreSQL 29 handles more were seen within a minute of
-    /// faults; whether the pool or a leak keeps them is not known.
+    /// How much a process may grow after its first measurement. On PostgreSQL, 29 additional handles were seen within a
+    /// minute of faults; it is not known whether the pool or a leak holds them.
     /// </summary>
     private static readonly ProcessSize MostGrowth = new(Megabytes: 60, Threads: 20, Handles: 60);
 
@@ -37,17 +37,17 @@ internal sealed class Cluster : IAsyncDisposable
 
     public IReadOnlyList<Node> Nodes => _nodes;
 
-    /// <summary>Null while it is not known, and while more than one says so.</summary>
+    /// <summary>The node that reports being the leader, or null unless there is exactly one.</summary>
     public Node? Leader => _nodes.Where(n => n.Leads).ToList() is [var leader] ? leader : null;
 
     public IEnumerable<Node> Followers => _nodes.Where(n => n.Runs && !n.Leads);
 
-    /// <summary>Nodes n1, n2, … on a ground of their own.</summary>
-    /// <param name="store">Redis, PostgreSQL or file.</param>
-    /// <param name="lease">Of the election.</param>
-    /// <param name="nodes">How many.</param>
-    /// <param name="sameId">All under one node id, as when somebody copied a configuration.</param>
-    /// <param name="variables">Further variables of every node.</param>
+    /// <summary>Starts the nodes n1, n2, … on a dedicated testbed and waits for a leader.</summary>
+    /// <param name="store">The name of the store, as <see cref="Ground.Of"/> accepts it.</param>
+    /// <param name="lease">The lease duration of the election.</param>
+    /// <param name="nodes">The number of nodes.</param>
+    /// <param name="sameId">Whether all nodes use the same node ID, as with a copied configuration.</param>
+    /// <param name="variables">Additional environment variables for every node.</param>
     public static async Task<Cluster> StartAsync(
         string store, TimeSpan lease, int nodes = 3, bool sameId = false, params string[] variables)
     {
@@ -62,7 +62,8 @@ internal sealed class Cluster : IAsyncDisposable
                 cluster.Add(sameId ? "twin" : $"n{i}", $"n{i}");
             await Task.WhenAll(cluster._nodes.Select(n => n.StartAsync()));
             await cluster.SettledAsync();
-            // Before anything happens: a leader that is killed between the effect and its note may rightly repeat it.
+            // Let the run-once job finish before any fault: if a leader is killed between the job's effect and its
+            // record, repeating the job is correct.
             if (!variables.Any(v => v.StartsWith(Variables.Migrations, StringComparison.Ordinal)))
                 await cluster.OnceDoneAsync();
             return cluster;
@@ -74,36 +75,38 @@ internal sealed class Cluster : IAsyncDisposable
         }
     }
 
-    /// <summary>One leads, all others know it, and everybody that is to run does.</summary>
+    /// <summary>Waits until exactly one node leads and all running, unfrozen nodes agree on its term.</summary>
     public async Task<Node> SettledAsync(TimeSpan? within = null)
     {
         Node? leader = null;
-        await RunClock.UntilAsync(() => (leader = Agreed()) is not null, within ?? SettleLimit, () => "all nodes agree on one leader: " + Text());
+        await RunClock.UntilAsync(() => (leader = Agreed()) is not null, within ?? SettleLimit, () => "all nodes to agree on one leader: " + Text());
         return leader!;
     }
 
-    /// <summary>Waits until somebody certainly leads at or after an instant; says how long after it that began.</summary>
-    /// <param name="fault">What for; for the message.</param>
-    /// <param name="since">The instant.</param>
-    /// <param name="within">How long it may take.</param>
-    /// <param name="exceptTerm">A term that does not count.</param>
-    /// <param name="oldTerm">A term that counts only when it goes on for longer than what was left of its trust.</param>
-    /// <returns>Who leads, after how long, and what is wrong with that; null when nothing is.</returns>
+    /// <summary>Waits until a node is known to lead at or after the given time, and measures the recovery.</summary>
+    /// <param name="fault">The name of the fault, for the failure message.</param>
+    /// <param name="since">The start of the measurement.</param>
+    /// <param name="within">The recovery bound.</param>
+    /// <param name="exceptTerm">A term that does not count as a recovery.</param>
+    /// <param name="oldTerm">A term that counts only if it outlasts the rest of its trust window.</param>
+    /// <returns>The leadership, the recovery time, and a message if the bound was exceeded (otherwise null).</returns>
     public async Task<(Reign Reign, TimeSpan After, string? Late)> LedAgainAsync(
         string fault, TimeSpan since, TimeSpan within, long exceptTerm = 0, long oldTerm = 0)
     {
         Reign? next = null;
-        // Longer than the bound, so that what is too late is measured rather than guessed.
+        // Wait longer than the bound, so that a slow recovery is measured instead of timing out.
         await RunClock.UntilAsync(
-            () => (next = FirstAfter(since, exceptTerm, oldTerm)) is not null, within + SettleLimit, () => "somebody leads again: " + Text());
+            () => (next = FirstAfter(since, exceptTerm, oldTerm)) is not null, within + SettleLimit, () => "a node to lead again: " + Text());
         var after = next!.Start > since ? next.Start - since : TimeSpan.Zero;
         var late = Lateness.Excused(since, next.Start);
         return (next, after, after - late <= within ? null : string.Create(
             CultureInfo.InvariantCulture,
-            $"{fault}: led again after {after.TotalMilliseconds:0} ms; the bound is {within.TotalMilliseconds:0} ms, and {late.TotalMilliseconds:0} ms more for a machine that was late meanwhile"));
+            $"{fault}: recovered after {after.TotalMilliseconds:0} ms; the bound is {within.TotalMilliseconds:0} ms, plus {late.TotalMilliseconds:0} ms for measured scheduling delay"));
     }
 
-    /// <summary>Starts those again that were killed, continues the frozen, heals every connection, and waits until all agree.</summary>
+    /// <summary>
+    /// Restarts killed nodes, resumes frozen ones, heals all connections and waits until the nodes agree on a leader.
+    /// </summary>
     public async Task<Node> RestoreAsync()
     {
         foreach (var node in _nodes)
@@ -113,24 +116,29 @@ internal sealed class Cluster : IAsyncDisposable
                 node.Process.Continue();
         }
 
-        // One that hands over leads no more long before it has ended.
+        // A node that hands over stops leading long before its process exits.
         foreach (var node in _nodes.Where(n => n.Runs && n.Process.IsToEnd))
             await node.Process.EndAsync();
         await Task.WhenAll(_nodes.Where(n => !n.Runs).Select(n => n.StartAsync()));
         return await SettledAsync();
     }
 
-    /// <summary>Jobs are neither lost nor doubled: they run on the leader under its term, and what runs once ran once.</summary>
+    /// <summary>
+    /// Checks that jobs are neither lost nor duplicated: they run on the leader in its term, and the run-once job ran
+    /// exactly once.
+    /// </summary>
     public async Task CheckJobsAsync(bool wiped = false)
     {
-        string? found = "nothing was asked";
+        string? found = "the jobs were not checked";
         for (var end = RunClock.Now + SettleLimit; found is not null && RunClock.Now < end; await Task.Delay(20))
             found = await JobsAsync(await SettledAsync()) ?? (wiped ? null : await OnceAsync()) ?? Left();
         if (found is not null)
             Recording.Found(RunClock.Now, found);
     }
 
-    /// <summary>Remembers what each process uses, as long as nothing happens to it.</summary>
+    /// <summary>
+    /// Records the resource usage of each process that has no baseline yet. Call it while no fault is active.
+    /// </summary>
     public void Weigh()
     {
         foreach (var process in _nodes.Where(n => n.Runs).Select(n => n.Process))
@@ -140,7 +148,7 @@ internal sealed class Cluster : IAsyncDisposable
         }
     }
 
-    /// <summary>What each process that still lives uses now, beside what it used when it was weighed first.</summary>
+    /// <summary>Returns the baseline and current resource usage of each running process.</summary>
     public IReadOnlyList<(string Process, ProcessSize Before, ProcessSize Now)> Growth() =>
     [
         .. _nodes.Where(n => n.Runs && _sizes.ContainsKey(n.Process.Name) && n.Process.Size is not null)
@@ -168,9 +176,9 @@ internal sealed class Cluster : IAsyncDisposable
         await Ground.DisposeAsync();
     }
 
-    /// <summary>Who is what, for the message of a test that failed.</summary>
+    /// <summary>Describes the state of each node, for failure messages.</summary>
     public string Text() => string.Join("; ", _nodes.Select(n =>
-        $"{n.Label}: {(n.Runs ? n.Process.IsFrozen ? "frozen" : n.Process.Last?.ToString() ?? "no answer" : "not running")}"));
+        $"{n.Label}: {(n.Runs ? n.Process.IsFrozen ? "frozen" : n.Process.Last?.ToString() ?? "no response" : "not running")}"));
 
     private void Add(string nodeId, string label)
     {
@@ -190,11 +198,11 @@ internal sealed class Cluster : IAsyncDisposable
 
     private Node? Agreed()
     {
-        var answers = _nodes.Where(n => n.Runs && !n.Process.IsFrozen).Select(n => (Node: n, n.Process.Last)).ToList();
-        if (answers.Count == 0 || answers.Any(a => a.Last is null) || answers.Count(a => a.Last!.IsLeader) != 1)
+        var answers = _nodes.Where(n => n.Runs && !n.Process.IsFrozen).Select(n => (Node: n, Status: n.Process.Last)).ToList();
+        if (answers.Count == 0 || answers.Any(a => a.Status is null) || answers.Count(a => a.Status!.IsLeader) != 1)
             return null;
-        var leader = answers.Single(a => a.Last!.IsLeader);
-        return answers.All(a => a.Last!.LeaderTerm == leader.Last!.Term) ? leader.Node : null;
+        var leader = answers.Single(a => a.Status!.IsLeader);
+        return answers.All(a => a.Status!.LeaderTerm == leader.Status!.Term) ? leader.Node : null;
     }
 
     private Reign? FirstAfter(TimeSpan since, long exceptTerm, long oldTerm) => Recording.Reigns
@@ -202,7 +210,8 @@ internal sealed class Cluster : IAsyncDisposable
         .MinBy(r => r.Start);
 
     /// <summary>
-    /// Waits until a leader's job runs under its term: before that there is nothing that could drain. False when the term ended first.
+    /// Waits until the leader's job is running in the given term, because there is nothing to drain before that.
+    /// Returns false if the term ends first.
     /// </summary>
     public async Task<bool> JobRunsAsync(Node leader, long term)
     {
@@ -210,19 +219,21 @@ internal sealed class Cluster : IAsyncDisposable
         await RunClock.UntilAsync(
             () => reign.Ended is not null || Recording.RunningJobs.Contains((leader.Process.Name, term)),
             SettleLimit,
-            () => $"the job runs on {leader.Label} under term {term}: {Text()}");
+            () => $"the job to run on {leader.Label} in term {term}: {Text()}");
         return reign.Ended is null;
     }
 
-    /// <summary>Null when the job runs on nobody but the leader.</summary>
+    /// <summary>
+    /// Describes a job that is running on a node other than the leader, or returns null if there is none.
+    /// </summary>
     private string? Left() => Leader is { } leader && Recording.RunningJobs.FirstOrDefault(r => r.Process != leader.Process.Name) is { Process: { } other } run
-        ? $"the job still runs on {other} under term {run.Term}, and {leader.Process.Name} leads"
+        ? $"the job still runs on {other} in term {run.Term}, but {leader.Process.Name} leads"
         : null;
 
-    /// <summary>What each node said of its terms since an instant.</summary>
+    /// <summary>Returns the event lines that each node has printed since the given time.</summary>
     public string SaidSince(TimeSpan from) => string.Join('\n', _nodes.Where(n => n.Runs).Select(n => n.Process.SaidSince(from)));
 
-    /// <summary>The job that runs once has taken effect, and that is written down.</summary>
+    /// <summary>Waits until the run-once job has taken effect and is recorded as done.</summary>
     private async Task OnceDoneAsync()
     {
         for (var end = RunClock.Now + SettleLimit; await OnceAsync(isNoted: true) is { } missing; await Task.Delay(20))
@@ -232,7 +243,7 @@ internal sealed class Cluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Null when the job that runs once took effect once.</summary>
+    /// <summary>Returns null if the run-once job took effect exactly once, or a description of the problem.</summary>
     private async Task<string?> OnceAsync(bool isNoted = false)
     {
         try
@@ -240,18 +251,20 @@ internal sealed class Cluster : IAsyncDisposable
             await using var store = await Ground.OpenStoreAsync();
             var key = JobState.KeyPrefix + new OnceJob().Name;
             if (isNoted && !((await store.ReadAsync(Ground.Election, key, CancellationToken.None)).TryGetValue(key, out var note) && JobState.FromJson(note)?.DoneVersion is not null))
-                return "the job that runs once is not noted as done";
+                return "the run-once job is not recorded as done";
             var effects = await store.ReadLogAsync(Ground.Election, OnceJob.Log, CancellationToken.None);
-            return effects.Count == 1 ? null : $"the job that runs once took effect {effects.Count} times";
+            return effects.Count == 1 ? null : $"the run-once job took effect {effects.Count} times";
         }
         catch (StoreUnavailableException exception)
         {
-            // The test's own client is not connected again yet.
+            // The test's own client has not reconnected yet.
             return exception.Message;
         }
     }
 
-    /// <summary>Null when the jobs are as they should be.</summary>
+    /// <summary>
+    /// Returns null if the leader reports the expected state for each job, or a description of the problem.
+    /// </summary>
     private async Task<string?> JobsAsync(Node leader)
     {
         try
@@ -263,7 +276,7 @@ internal sealed class Cluster : IAsyncDisposable
                     job.GetProperty("job").GetString(), job.GetProperty("state").GetString()!,
                     job.GetProperty("lastTerm").GetInt64(), job.GetProperty("runs").GetInt64());
                 if (name == "writing" && (state != "running" || term != leader.Process.Last?.Term))
-                    return $"the job 'writing' is '{state}' of term {term} while term {leader.Process.Last?.Term} leads";
+                    return $"the job 'writing' is '{state}' in term {term} while term {leader.Process.Last?.Term} leads";
                 if (name == "once" && state != "done")
                     return $"the job 'once' is '{state}' after {runs} runs";
                 if (name == "migrations" && Ground.HasMigrations && state != "done")
@@ -274,7 +287,7 @@ internal sealed class Cluster : IAsyncDisposable
         }
         catch (HttpRequestException)
         {
-            return "no answer to /jobs";
+            return "no response from /jobs";
         }
     }
 }

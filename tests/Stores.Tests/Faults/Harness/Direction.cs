@@ -1,28 +1,30 @@
 namespace AspireElection.Faults.Harness;
 
-/// <summary>What happens to bytes that go one way through a <see cref="TcpProxy"/>.</summary>
+/// <summary>The faults applied to one direction of traffic through a <see cref="TcpProxy"/>.</summary>
 internal sealed class Direction
 {
     private volatile TaskCompletionSource? _held;
     private long _delay;
 
-    /// <summary>Is told of each piece as it is sent, and by whom.</summary>
+    /// <summary>Called with the connection and the data of each chunk that is sent.</summary>
     public Action<ProxiedConnection, ReadOnlyMemory<byte>>? Passes { get; set; }
 
-    /// <summary>How much later than sent each piece arrives.</summary>
+    /// <summary>The latency added to each chunk.</summary>
     public TimeSpan Delay
     {
         get => TimeSpan.FromTicks(Interlocked.Read(ref _delay));
         set => Interlocked.Exchange(ref _delay, value.Ticks);
     }
 
-    /// <summary>Whether what is sent now never arrives.</summary>
+    /// <summary>Whether data is currently discarded.</summary>
     public bool Loses { get; private set; }
 
-    /// <summary>Keeps what is sent back until <see cref="Restore"/>; where a buffer is full its sender has to wait.</summary>
+    /// <summary>
+    /// Buffers data until <see cref="Restore"/> is called. The sender blocks when the buffer is full.
+    /// </summary>
     public void Hold() => _held ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Takes what is sent and throws it away.</summary>
+    /// <summary>Accepts data and discards it.</summary>
     public void Lose() => Loses = true;
 
     public void Restore()
@@ -34,7 +36,7 @@ internal sealed class Direction
         held?.TrySetResult();
     }
 
-    /// <summary>Ends when bytes may pass.</summary>
+    /// <summary>Completes when data is no longer being held.</summary>
     public async Task OpenAsync(CancellationToken ending)
     {
         while (_held is { } held)

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>What a node said of its first election.</summary>
+/// <summary>The status that a node reported for its first election.</summary>
 internal sealed record ElectionAnswer(bool IsLeader, long Term, string Role, string? LeaderNode, long LeaderTerm)
 {
     public static ElectionAnswer Parse(byte[] json)

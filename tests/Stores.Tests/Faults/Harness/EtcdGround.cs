@@ -6,7 +6,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>An etcd of its own; the register is a value in its ledger.</summary>
+/// <summary>A dedicated etcd server. The register is a value in the election's ledger.</summary>
 internal sealed class EtcdGround : LedgerGround
 {
     private readonly EtcdServer _server = new();

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A line that a node printed about one of its own terms.</summary>
+/// <summary>An event line that a node printed about one of its terms.</summary>
 internal sealed partial record EventLine(TimeSpan At, string What, long Term)
 {
     public const string Became = "BECAME LEADER";

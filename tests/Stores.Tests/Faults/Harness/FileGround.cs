@@ -3,7 +3,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A folder; the register is a log in it.</summary>
+/// <summary>A temporary folder. The register is a log in the election's ledger.</summary>
 internal sealed class FileGround : LedgerGround
 {
     public string Folder { get; } = Directory.CreateTempSubdirectory("election-faults-").FullName;

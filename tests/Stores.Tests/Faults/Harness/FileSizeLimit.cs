@@ -3,14 +3,16 @@ using System.Runtime.InteropServices;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>How large the system lets a process make its files: beyond it a write fails as on a full disk.</summary>
+/// <summary>Sets the file size limit of a process. Writes beyond the limit fail as on a full disk.</summary>
 internal static class FileSizeLimit
 {
     private const int FileSize = 1;
     private const ulong Unlimited = ulong.MaxValue;
 
-    /// <param name="process">Whose files; the limit of a living process can be moved to and fro without privilege.</param>
-    /// <param name="bytes">Null: as large as the disk.</param>
+    /// <param name="process">
+    /// The process ID. The soft limit of a running process can be lowered and raised without privileges.
+    /// </param>
+    /// <param name="bytes">The limit, or null for none.</param>
     public static void Set(int process, ulong? bytes)
     {
         var limit = new Limit { Now = bytes ?? Unlimited, AtMost = Unlimited };

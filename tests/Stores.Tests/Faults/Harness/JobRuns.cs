@@ -1,9 +1,9 @@
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// When a leader's job ran on which process, by the lines that the job itself printed. A run may write until it says that
-/// it ended, its work was told that the term is over, or its process was killed or frozen, whichever was first. Two such
-/// spans on two processes are one job that runs twice at once. Guarded by the recording.
+/// Tracks when the leader job ran on each process, based on the job's event lines. A run can write until it reports its
+/// end, its leadership loss is signaled, or its process is killed or frozen. If such intervals overlap on two
+/// processes, the job ran twice concurrently. Access is protected by the recording's lock.
 /// </summary>
 internal sealed class JobRuns
 {
@@ -13,20 +13,23 @@ internal sealed class JobRuns
     public void Began(string process, TimeSpan at, long term)
     {
         var run = new Run(process, term, at);
-        // The line of a process that was killed may be read after the kill.
+        // A line from a killed process may be read after the kill.
         foreach (var stop in _stops.Where(s => s.Process == process && s.At >= at))
             run.To = Earlier(run.To, stop.At);
         _runs.Add(run);
     }
 
-    /// <summary>What ran under this term on this process writes no more.</summary>
+    /// <summary>Ends the runs of the given term on the given process.</summary>
     public void Ended(string process, TimeSpan at, long term)
     {
         foreach (var run in _runs.Where(r => r.Process == process && r.Term == term && r.From <= at))
             run.To = Earlier(run.To, at);
     }
 
-    /// <summary>Nothing on this process writes any more, or it does not until it is told that its term is over.</summary>
+    /// <summary>
+    /// Ends all runs on a process that has exited or is frozen. A frozen process learns that its term has ended when it
+    /// resumes.
+    /// </summary>
     public void Stopped(string process, TimeSpan at)
     {
         _stops.Add((process, at));
@@ -34,12 +37,12 @@ internal sealed class JobRuns
             run.To = Earlier(run.To, at);
     }
 
-    /// <summary>Runs that have begun and not ended.</summary>
+    /// <summary>Returns the runs that have started and not ended.</summary>
     public IEnumerable<(string Process, long Term)> Open() => _runs.Where(r => r.To is null).Select(r => (r.Process, r.Term));
 
     /// <summary>
-    /// Pairs of runs on two processes that overlap. The older one must have ended: its last line may still be on its way,
-    /// and one that never comes is for who looks at the runs that are open.
+    /// Returns the overlaps between runs on different processes. The older run must have ended, because its last line
+    /// may not have been read yet. Runs that never end are found through <see cref="Open"/>.
     /// </summary>
     public IEnumerable<(TimeSpan From, TimeSpan To, string What)> Doubled()
     {
@@ -53,7 +56,7 @@ internal sealed class JobRuns
                 var from = old.From > young.From ? old.From : young.From;
                 var to = young.To is { } ends && ends < oldEnds ? ends : oldEnds;
                 if (to > from)
-                    yield return (from, to, $"the job ran on {old.Process} under term {old.Term} and on {young.Process} under term {young.Term}");
+                    yield return (from, to, $"the job ran on {old.Process} in term {old.Term} and on {young.Process} in term {young.Term}");
             }
         }
     }
@@ -68,7 +71,7 @@ internal sealed class JobRuns
 
         public TimeSpan From => from;
 
-        /// <summary>Null while it runs.</summary>
+        /// <summary>The end of the run, or null while it is in progress.</summary>
         public TimeSpan? To { get; set; }
     }
 }

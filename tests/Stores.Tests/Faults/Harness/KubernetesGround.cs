@@ -4,7 +4,7 @@ using k8s;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>An API server of its own, over an etcd of its own; the register is a value in the election's ledger.</summary>
+/// <summary>A dedicated Kubernetes API server and its etcd. The register is a value in the election's ledger.</summary>
 internal sealed class KubernetesGround : LedgerGround
 {
     private readonly KubernetesServer _server = new();

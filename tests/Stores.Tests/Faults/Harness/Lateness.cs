@@ -1,20 +1,20 @@
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// How late this machine runs what is due: what others do on its cores is no fault of an elector. A thread sleeps a few
-/// milliseconds at a time and notes by how much it overslept.
+/// Measures the scheduling delay of this machine, so that load from other processes is not blamed on the election. A
+/// thread sleeps for a few milliseconds at a time and records by how much it oversleeps.
 /// </summary>
 internal static class Lateness
 {
     /// <summary>
-    /// What is taken off a measure at most. Where the machine lost more, the measure says nothing: it is taken once more, and
-    /// then it counts. Without this bound a busy machine would make every bound as soft as it is busy.
+    /// The most that is subtracted from a measurement. If the delay was longer, the measurement is inconclusive and is
+    /// repeated once. Without this limit, the load on the machine would weaken every bound.
     /// </summary>
     public static readonly TimeSpan Most = TimeSpan.FromMilliseconds(250);
 
     private const int Kept = 100_000;
 
-    /// <summary>A takeover passes from process to process more than once, and each of them comes late anew.</summary>
+    /// <summary>A failover passes between processes more than once, and each hop is delayed separately.</summary>
     private const int Steps = 2;
 
     private static readonly TimeSpan s_nap = TimeSpan.FromMilliseconds(5);
@@ -22,12 +22,12 @@ internal static class Lateness
     private static readonly Queue<(TimeSpan At, TimeSpan By)> s_late = new();
     private static readonly Lazy<Thread> s_thread = new(() =>
     {
-        var thread = new Thread(Watch) { IsBackground = true, Name = "lateness" };
+        var thread = new Thread(Watch) { IsBackground = true, Name = "scheduling delay" };
         thread.Start();
         return thread;
     });
 
-    /// <summary>How much of the time was lost since the beginning.</summary>
+    /// <summary>The fraction of time lost to scheduling delay since the oldest sample.</summary>
     public static double Share
     {
         get
@@ -39,10 +39,10 @@ internal static class Lateness
 
     public static void Begin() => _ = s_thread.Value;
 
-    /// <summary>What may be taken off a takeover between two instants.</summary>
+    /// <summary>Returns how much may be subtracted from a failover in the given interval.</summary>
     public static TimeSpan Excused(TimeSpan from, TimeSpan to) => Between(from, to) is var lost && lost < Most ? lost : Most;
 
-    /// <summary>What a takeover between two instants may have lost by it.</summary>
+    /// <summary>Returns how much scheduling delay a failover in the given interval may have suffered.</summary>
     public static TimeSpan Between(TimeSpan from, TimeSpan to)
     {
         lock (s_late)

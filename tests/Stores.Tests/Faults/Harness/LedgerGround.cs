@@ -2,7 +2,9 @@ using AspireElection.FaultNodes.Registers;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A ground whose register lies in the election's own ledger: a log, or one value where a server keeps every version.</summary>
+/// <summary>
+/// A testbed whose register is in the election's ledger: a log, or a single value if the server keeps every version.
+/// </summary>
 internal abstract class LedgerGround : Ground
 {
     private IElectionStore? _reader;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A node through all its lives: how it is started, and the proxy before its server.</summary>
+/// <summary>A node across restarts, with its start command and the proxy in front of its server.</summary>
 internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<Node, (ProcessStartInfo Info, string[] Variables)> start, Recording recording)
     : IAsyncDisposable
 {
@@ -13,11 +13,11 @@ internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<No
 
     public string NodeId => nodeId;
 
-    /// <summary>Tells nodes with the same id apart.</summary>
+    /// <summary>A name that distinguishes nodes with the same ID.</summary>
     public string Label => label;
 
-    /// <summary>Null where the store is no server.</summary>
-    public TcpProxy Proxy => proxy ?? throw new InvalidOperationException("This store is reached over no proxy.");
+    /// <summary>The proxy to the store's server. Throws if the store has no server.</summary>
+    public TcpProxy Proxy => proxy ?? throw new InvalidOperationException("This store has no server, so the node has no proxy.");
 
     public TcpProxy? ProxyOrNone => proxy;
 
@@ -27,7 +27,7 @@ internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<No
 
     public bool Leads => _process is { IsFrozen: false, Last.IsLeader: true };
 
-    /// <summary>Starts it, anew where it had run before.</summary>
+    /// <summary>Starts the node, replacing its previous process if it has one.</summary>
     public async Task StartAsync()
     {
         if (_process is { } before)

@@ -4,10 +4,13 @@ using AspireElection.Workers;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>One life of a node: its process, and what it prints and answers, which goes into the recording.</summary>
+/// <summary>One process of a node. Its event lines and status responses are added to the recording.</summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
-    /// <summary>The second tier samples less often to save CPU. The event lines give the exact interval of every term in both tiers.</summary>
+    /// <summary>
+    /// The second tier samples less often to save CPU. The event lines give the exact interval of every term in both
+    /// tiers.
+    /// </summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 30);
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
@@ -26,7 +29,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         _process = new WorkerProcess(info, variables, Hear);
     }
 
-    /// <summary>Node and number of the life, such as <c>n1#2</c>.</summary>
+    /// <summary>The node's label and start count, such as <c>n1#2</c>.</summary>
     public string Name { get; }
 
     public Uri? Address { get; private set; }
@@ -35,35 +38,35 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public bool HasEnded => _process.HasEnded;
 
-    /// <summary>It was told to end, and may not have done so yet.</summary>
+    /// <summary>Whether the process has been signaled to exit. It may still be running.</summary>
     public bool IsToEnd { get; private set; }
 
     public ProcessSize? Size => ProcessSize.Of(_process.Id);
 
-    /// <summary>Its newest answer; null before the first and after the end.</summary>
+    /// <summary>The latest status, or null before the first response and after the process has exited.</summary>
     public ElectionAnswer? Last => HasEnded ? null : _last;
 
     public IReadOnlyList<string> Output => _process.Output;
 
     public IReadOnlyList<string> Errors => _process.Errors;
 
-    /// <summary>What it said of its terms since an instant, for the message of a test that failed.</summary>
+    /// <summary>Returns the event lines printed since the given time, for failure messages.</summary>
     public string SaidSince(TimeSpan from) => string.Join(
         '\n', Output.Where(l => EventLine.Parse(l) is { } said && said.At >= from).TakeLast(40).Prepend($"{Name}:"));
 
     public int Id => _process.Id;
 
     public Task ListensAsync() => RunClock.UntilAsync(
-        () => Address is not null || HasEnded, StartLimit, () => $"{Name} listens; it wrote {string.Join('\n', Errors)}");
+        () => Address is not null || HasEnded, StartLimit, () => $"{Name} to listen; its error output: {string.Join('\n', Errors)}");
 
-    /// <summary>When the signal was sent.</summary>
+    /// <summary>Sends SIGKILL and returns the time at which it was sent.</summary>
     public TimeSpan Kill()
     {
         IsToEnd = true;
         return Stopped(Send(Signal.Kill));
     }
 
-    /// <summary>When the signal was sent.</summary>
+    /// <summary>Sends SIGTERM and returns the time at which it was sent.</summary>
     public TimeSpan Terminate()
     {
         IsToEnd = true;
@@ -92,7 +95,7 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public async Task<string> GetAsync(string path)
     {
-        // Not over the recorder's connection, which may be waiting for an answer.
+        // Use a separate connection, because the polling connection may be waiting for a response.
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         return await http.GetStringAsync(new Uri(Address!, path));
     }
@@ -124,7 +127,10 @@ internal sealed class NodeProcess : IAsyncDisposable
         return at;
     }
 
-    /// <summary>Its job writes no more; where it goes on later, it hears at once that its term is over.</summary>
+    /// <summary>
+    /// Records that the job can no longer write. If the process resumes later, it learns immediately that its term has
+    /// ended.
+    /// </summary>
     private TimeSpan Stopped(TimeSpan at)
     {
         _recording.Stopped(Name, at);
@@ -151,7 +157,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             _recording.JobEnded(Name, said.At, said.Term);
     }
 
-    /// <summary>Asks again and again, one question at a time: the answers of one process are in order.</summary>
+    /// <summary>Polls the status with one request at a time, so that the responses of a process are ordered.</summary>
     private async Task AskAsync()
     {
         while (!HasEnded && !_ending.IsCancellationRequested)
@@ -172,7 +178,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             }
             catch (HttpRequestException)
             {
-                // It is about to end, or was killed in the middle of an answer.
+                // The process is about to exit, or was killed during a response.
                 pause = PauseAfterError;
             }
 
@@ -180,6 +186,6 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
 
         if (HasEnded && !IsToEnd)
-            _recording.Found(RunClock.Now, string.Create(CultureInfo.InvariantCulture, $"{Name} ended by itself: {string.Join(' ', Errors.TakeLast(5))}"));
+            _recording.Found(RunClock.Now, string.Create(CultureInfo.InvariantCulture, $"{Name} exited unexpectedly: {string.Join(' ', Errors.TakeLast(5))}"));
     }
 }

@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A PostgreSQL of its own, which the nodes use under a role without privileges.</summary>
+/// <summary>A dedicated PostgreSQL server that the nodes access with an unprivileged role.</summary>
 internal sealed class PostgresGround(bool failoverOnDisconnect = true) : Ground
 {
     public const string Role = "node";
@@ -52,7 +52,9 @@ internal sealed class PostgresGround(bool failoverOnDisconnect = true) : Ground
         await close.ExecuteNonQueryAsync();
     }
 
-    /// <summary>Whoever locks the table <c>gate</c> waits until now, or until the server restarts.</summary>
+    /// <summary>
+    /// Releases the lock on the table <c>gate</c>. Statements that lock it block until this call or a server restart.
+    /// </summary>
     public Task OpenGateAsync() => _gate!.CloseAsync();
 
     public override IEnumerable<string> Variables(int port) =>

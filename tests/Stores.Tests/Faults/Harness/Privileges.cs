@@ -2,12 +2,13 @@ using System.Diagnostics;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>Starts nodes that obey the file system's permissions and limits as an ordinary user's do.</summary>
+/// <summary>Starts nodes that are subject to file permissions and limits as an ordinary user is.</summary>
 internal static class Privileges
 {
     /// <summary>
-    /// A node whose files can be taken away from it: root without its power over permissions, and a write beyond the
-    /// limit of a file's size is an error and not the end of the process.
+    /// Creates the start info for a node on which file faults take effect. Root loses its capabilities to bypass
+    /// permissions, and SIGXFSZ is ignored so that exceeding the file size limit fails the write instead of ending the
+    /// process.
     /// </summary>
     public static ProcessStartInfo Start(string arguments)
     {

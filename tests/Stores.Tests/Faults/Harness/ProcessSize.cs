@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>What a process uses, as the system counts it.</summary>
-/// <param name="Megabytes">Resident memory.</param>
-/// <param name="Threads">Its threads.</param>
-/// <param name="Handles">Its open files and sockets.</param>
+/// <summary>The resource usage of a process, as the operating system reports it.</summary>
+/// <param name="Megabytes">The resident memory.</param>
+/// <param name="Threads">The number of threads.</param>
+/// <param name="Handles">The number of open files and sockets.</param>
 internal sealed record ProcessSize(double Megabytes, int Threads, int Handles)
 {
-    /// <summary>Null for a process that has ended.</summary>
+    /// <summary>Measures a process, or returns null if it has exited.</summary>
     public static ProcessSize? Of(int process)
     {
         try

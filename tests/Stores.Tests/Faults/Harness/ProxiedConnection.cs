@@ -5,12 +5,12 @@ using System.Threading.Channels;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>One connection of a node and the one to the server that belongs to it.</summary>
+/// <summary>A connection from a node and the corresponding connection to the server.</summary>
 internal sealed class ProxiedConnection(Socket node, Direction toServer, Direction toNode) : IDisposable
 {
     private const int PieceSize = 16 * 1024;
 
-    /// <summary>Pieces under way in each direction; then the sender has to wait.</summary>
+    /// <summary>The number of chunks in flight per direction at which the sender blocks.</summary>
     private const int MostPieces = 32;
 
     private readonly Socket _server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -18,7 +18,7 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
     private volatile bool _nodeIsHalfOpen;
     private volatile bool _serverIsHalfOpen;
 
-    /// <summary>Whether bytes of it were thrown away.</summary>
+    /// <summary>Whether any data on this connection was discarded.</summary>
     public bool LostBytes { get; private set; }
 
     public async Task ServeAsync(int target, CancellationToken ending)
@@ -27,18 +27,18 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         try
         {
             node.NoDelay = true;
-            // While nothing gets through, the server does not even hear that somebody connects.
+            // While traffic is held, the server must not see the connection attempt either.
             await toServer.OpenAsync(stop.Token);
             await _server.ConnectAsync(new IPEndPoint(IPAddress.Loopback, target), stop.Token);
             var up = PumpAsync(node, _server, toServer, () => _nodeIsHalfOpen, () => _serverIsHalfOpen, stop.Token);
             var down = PumpAsync(_server, node, toNode, () => _serverIsHalfOpen, () => _nodeIsHalfOpen, stop.Token);
-            // A reset of one side must not wait for the other side to say something.
+            // Propagate a reset from one side without waiting for the other side to send.
             await await Task.WhenAny(up, down);
             await Task.WhenAll(up, down);
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // One side is gone, or the server refuses: the other side is told the same way, unless nothing gets through.
+            // One side closed or the server refused the connection. Reset the other side as soon as traffic can pass.
             await HeardAsync(ending);
             Reset();
         }
@@ -73,7 +73,7 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         }
         catch (OperationCanceledException)
         {
-            // The test breaks it, or ends.
+            // The test reset the connection or is ending.
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
     {
         node.Dispose();
         _server.Dispose();
-        // Not disposed: a test may be about to break this very connection.
+        // The token source is not disposed, because a test may be about to reset this connection.
         Stop();
     }
 
@@ -97,16 +97,16 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         }
         catch (ObjectDisposedException)
         {
-            // It is closed.
+            // The socket is already closed.
         }
     }
 
-    /// <param name="from">Whose bytes.</param>
-    /// <param name="to">For whom.</param>
-    /// <param name="direction">What happens to them.</param>
-    /// <param name="fromIsHalfOpen">The sender is to believe that somebody takes what it sends.</param>
-    /// <param name="toIsHalfOpen">The sender is gone and the receiver must not notice.</param>
-    /// <param name="stop">Ends it.</param>
+    /// <param name="from">The sending socket.</param>
+    /// <param name="to">The receiving socket.</param>
+    /// <param name="direction">The faults to apply.</param>
+    /// <param name="fromIsHalfOpen">Whether the receiver is gone and the sender must not notice.</param>
+    /// <param name="toIsHalfOpen">Whether the sender is gone and the receiver must not notice.</param>
+    /// <param name="stop">Cancels forwarding.</param>
     private async Task PumpAsync(
         Socket from, Socket to, Direction direction, Func<bool> fromIsHalfOpen, Func<bool> toIsHalfOpen, CancellationToken stop)
     {
@@ -126,12 +126,12 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         }
         catch (Exception exception) when (toIsHalfOpen() && exception is SocketException or ObjectDisposedException)
         {
-            // The side that was closed by the test.
+            // The test closed this side.
         }
 
         pieces.Writer.Complete();
         await delivering;
-        // The news of the end is a packet like any other.
+        // A FIN is held like any other packet.
         await direction.OpenAsync(stop);
         if (toIsHalfOpen())
             await Task.Delay(Timeout.Infinite, stop);

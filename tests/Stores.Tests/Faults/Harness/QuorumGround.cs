@@ -4,7 +4,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>The nodes themselves; the register is a log of theirs.</summary>
+/// <summary>The nodes themselves form the store. The register is a log in their ledger.</summary>
 internal sealed class QuorumGround(int peers) : LedgerGround
 {
     private const string Key = "the key of the faults";

@@ -3,11 +3,14 @@ using System.Globalization;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// What was seen of an election from outside, and what is wrong with it. Everything is an interval on one clock: an
-/// answer says what was true at some instant between question and answer, so only what is certain counts. A process
-/// that answers yes twice for one term led all the time between, because a no is for good (which is checked as well).
+/// Records an election as observed from outside and checks its invariants. A response describes some instant between
+/// the request and the response, so only what is certain for that interval counts. A process that twice reports leading
+/// the same term led throughout, because stepping down is final (which is also checked).
 /// </summary>
-/// <param name="excused">How much of an interval a stall of the machine explains. The default is the measured <see cref="Lateness"/>.</param>
+/// <param name="excused">
+/// Returns how much of an interval is explained by a stall of the machine. Defaults to the measured
+/// <see cref="Lateness"/>.
+/// </param>
 internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = null)
 {
     private readonly Lock _gate = new();
@@ -24,10 +27,10 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
 
     public int Writes { get; private set; }
 
-    /// <summary>How often another term was led in than before.</summary>
+    /// <summary>The number of times the term changed.</summary>
     public int Changes => Math.Max(0, Reigns.Count - 1);
 
-    /// <summary>All leaderships, in the order in which they were first heard of.</summary>
+    /// <summary>All leaderships, in the order in which they were first observed.</summary>
     public IReadOnlyList<Reign> Reigns
     {
         get
@@ -37,12 +40,12 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         }
     }
 
-    /// <summary>A node answered the question who it is.</summary>
-    /// <param name="process">Which process: a restarted node is another one.</param>
-    /// <param name="sent">When the question was sent.</param>
-    /// <param name="answered">When the answer was there.</param>
-    /// <param name="term">The term that it named.</param>
-    /// <param name="leads">Whether it said that it leads.</param>
+    /// <summary>Records the response to a status poll.</summary>
+    /// <param name="process">The name of the process. A restarted node is a different process.</param>
+    /// <param name="sent">When the request was sent.</param>
+    /// <param name="answered">When the response arrived.</param>
+    /// <param name="term">The reported term.</param>
+    /// <param name="leads">Whether the node reported being the leader.</param>
     public void Answered(string process, TimeSpan sent, TimeSpan answered, long term, bool leads)
     {
         lock (_gate)
@@ -60,7 +63,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
 
             var reign = Of(process, term);
             if (reign.Denied)
-                Violated(sent, $"{process} leads in term {term} again after it had answered that it does not");
+                Violated(sent, $"{process} leads in term {term} again after reporting that it had stepped down");
             if (answered < reign.Start)
                 reign.Start = answered;
             if (sent < reign.FirstAsked)
@@ -70,7 +73,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         }
     }
 
-    /// <summary>A node said that it became leader.</summary>
+    /// <summary>Records a node's event that it became the leader.</summary>
     public void Became(string process, TimeSpan at, long term)
     {
         lock (_gate)
@@ -81,7 +84,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         }
     }
 
-    /// <summary>A node said that its leadership is over, or its work was told so.</summary>
+    /// <summary>Records a node's event that its leadership ended or that the loss was signaled to its work.</summary>
     public void Ended(string process, TimeSpan at, long term)
     {
         lock (_gate)
@@ -93,28 +96,28 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         }
     }
 
-    /// <summary>A leader's job said that it begins.</summary>
+    /// <summary>Records that a leader's job started.</summary>
     public void JobBegan(string process, TimeSpan at, long term)
     {
         lock (_gate)
             _jobs.Began(process, at, term);
     }
 
-    /// <summary>A leader's job said that it has ended.</summary>
+    /// <summary>Records that a leader's job ended.</summary>
     public void JobEnded(string process, TimeSpan at, long term)
     {
         lock (_gate)
             _jobs.Ended(process, at, term);
     }
 
-    /// <summary>A process was killed, was frozen or has ended.</summary>
+    /// <summary>Records that a process was killed, was frozen or exited.</summary>
     public void Stopped(string process, TimeSpan at)
     {
         lock (_gate)
             _jobs.Stopped(process, at);
     }
 
-    /// <summary>Which jobs run now, as far as their lines were read.</summary>
+    /// <summary>The jobs that are running, according to the event lines read so far.</summary>
     public IReadOnlyList<(string Process, long Term)> RunningJobs
     {
         get
@@ -124,7 +127,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         }
     }
 
-    /// <summary>The register was read: the token of its newest write, in the order of the writes.</summary>
+    /// <summary>Records a token read from the register. Must be called in the order of the writes.</summary>
     public void Wrote(TimeSpan at, long token)
     {
         lock (_gate)
@@ -136,28 +139,31 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         }
     }
 
-    /// <summary>From now on an overlap is the store's fault, and bounded: it broke its word.</summary>
+    /// <summary>
+    /// Permits an overlap of limited length that starts in the given interval, because the store lost acknowledged
+    /// state.
+    /// </summary>
     public void AllowOverlap(TimeSpan from, TimeSpan to, TimeSpan atMost)
     {
         lock (_gate)
             _allowed.Add((from, to, atMost));
     }
 
-    /// <summary>Something else that the harness found.</summary>
+    /// <summary>Records a violation that another part of the harness found.</summary>
     public void Found(TimeSpan at, string what)
     {
         lock (_gate)
             Violated(at, what);
     }
 
-    /// <summary>Something came, but later than it should have: that is wrong too, but nobody's data are.</summary>
+    /// <summary>Records a missed time bound. It fails the test, but is not a safety violation.</summary>
     public void Late(TimeSpan at, string what)
     {
         lock (_gate)
             _overdue.Add(Text(at, what));
     }
 
-    /// <summary>What came too late.</summary>
+    /// <summary>The time bounds that were missed.</summary>
     public IReadOnlyList<string> Overdue
     {
         get
@@ -167,10 +173,10 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         }
     }
 
-    /// <summary>Everything that is wrong, and everything that was late.</summary>
+    /// <summary>Returns all safety violations and missed time bounds.</summary>
     public IReadOnlyList<string> Complaints() => [.. Violations(), .. Overdue];
 
-    /// <summary>Everything that is wrong with the recording so far.</summary>
+    /// <summary>Returns all safety violations in the recording so far.</summary>
     public IReadOnlyList<string> Violations()
     {
         lock (_gate)
@@ -209,7 +215,10 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         violations.Add(Text(from, $"two leaders for {overlap.TotalMilliseconds:0.0} ms: {one.Process} in term {one.Term} and {other.Process} in term {other.Term}"));
     }
 
-    /// <summary>Work is told by a thread, which a busy machine runs late; what it writes then is refused.</summary>
+    /// <summary>
+    /// Checks a job overlap, allowing for scheduling delay: a busy machine delays the thread that cancels the work, and
+    /// writes during that delay are fenced.
+    /// </summary>
     private void CompareJobs(TimeSpan from, TimeSpan to, string what, List<string> violations)
     {
         var overlap = to - from;

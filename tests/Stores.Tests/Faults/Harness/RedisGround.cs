@@ -6,8 +6,8 @@ using StackExchange.Redis;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A Redis of its own.</summary>
-/// <param name="endsWithConnection">Leaders end with their connection, and nobody looks for processes that are gone.</param>
+/// <summary>A dedicated Redis server.</summary>
+/// <param name="endsWithConnection">Enables failover on disconnect and disables failover on process exit.</param>
 internal sealed class RedisGround(bool endsWithConnection = false) : Ground
 {
     private const string SeatKey = $"election:{{{Election}}}:seat";
@@ -49,17 +49,17 @@ internal sealed class RedisGround(bool endsWithConnection = false) : Ground
     public override Task<IElectionStore> OpenStoreAsync() =>
         Task.FromResult<IElectionStore>(new RedisStore(_client!, BootClock.Instance));
 
-    /// <summary>Waits for the last moments of a seat that nobody renews any more.</summary>
+    /// <summary>Waits until a lease that is no longer renewed is about to expire.</summary>
     public async Task UntilSeatEndsSoonAsync(TimeSpan limit)
     {
         for (var end = RunClock.Now + limit; await Admin.KeyTimeToLiveAsync(SeatKey) is { TotalMilliseconds: > 40 }; await Task.Delay(2))
         {
             if (RunClock.Now > end)
-                throw new TimeoutException("somebody still renews the seat");
+                throw new TimeoutException("The lease did not approach its expiry; a node is still renewing it.");
         }
     }
 
-    /// <summary>Waits until the server's own record says that a node has the seat; false when it does not come to that.</summary>
+    /// <summary>Waits until the server records the node as the lease holder. Returns false on timeout.</summary>
     public async Task<bool> GetsSeatAsync(string nodeId, TimeSpan limit)
     {
         for (var end = RunClock.Now + limit; RunClock.Now < end; await Task.Delay(2))

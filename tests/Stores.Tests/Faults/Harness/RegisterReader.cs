@@ -1,6 +1,6 @@
 namespace AspireElection.Faults.Harness;
 
-/// <summary>Reads the fenced register for as long as it lives.</summary>
+/// <summary>Polls the fenced register until it is disposed.</summary>
 internal sealed class RegisterReader : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 20);
@@ -27,7 +27,7 @@ internal sealed class RegisterReader : IAsyncDisposable
 
     private async Task ReadAsync()
     {
-        // A log is read as a whole: its tokens are compared among each other, and its first with nothing.
+        // A log is read in full each time, so its entries are compared with each other and only the last is recorded.
         var isLog = _ground.Store is "file" or "quorum";
         while (!_ending.IsCancellationRequested)
         {

@@ -1,26 +1,32 @@
 namespace AspireElection.Faults.Harness;
 
-/// <summary>One leadership as it was recorded from outside.</summary>
+/// <summary>One leadership as it was observed from outside.</summary>
 /// <param name="Process">The process that led.</param>
-/// <param name="Term">Its token.</param>
+/// <param name="Term">The fencing token of the term.</param>
 internal sealed record Reign(string Process, long Term)
 {
-    /// <summary>When it said that it had become leader, or the end of the first answer by which it led.</summary>
+    /// <summary>
+    /// The earlier of the node's "became leader" event and the arrival of its first response as the leader.
+    /// </summary>
     public TimeSpan Start { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>The sending of the first question that it answered with yes: it led at that instant or a little later.</summary>
+    /// <summary>
+    /// When the first poll that confirmed the leadership was sent. The node led at that time or slightly later.
+    /// </summary>
     public TimeSpan FirstAsked { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>An instant at which it certainly still led: the latest sending of a question that it answered with yes.</summary>
+    /// <summary>
+    /// When the last poll that confirmed the leadership was sent. The node certainly had not stepped down before then.
+    /// </summary>
     public TimeSpan LastSure { get; set; } = TimeSpan.MinValue;
 
-    /// <summary>When it said that it had lost it, or when its work was told; null before.</summary>
+    /// <summary>When the node reported the loss or signaled it to its work, or null until then.</summary>
     public TimeSpan? Ended { get; set; }
 
-    /// <summary>It has answered with no since.</summary>
+    /// <summary>Whether the node has since reported that it is not the leader.</summary>
     public bool Denied { get; set; }
 
-    /// <summary>For how long both certainly led.</summary>
+    /// <summary>Returns how long both nodes certainly led at the same time.</summary>
     public TimeSpan OverlapWith(Reign other)
     {
         var from = Start > other.Start ? Start : other.Start;

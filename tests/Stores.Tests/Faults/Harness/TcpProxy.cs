@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// The connections between a node and its server, in the hands of a test. It forwards bytes until it is told to hold them
-/// back, to lose them, to break connections or to accept none. Each node has one of its own.
+/// A fault-injecting proxy between one node and its server. It forwards data until a test makes it hold or drop data,
+/// reset connections or refuse new ones.
 /// </summary>
 internal class TcpProxy : IAsyncDisposable
 {
@@ -33,8 +33,8 @@ internal class TcpProxy : IAsyncDisposable
     public Direction ToNode { get; } = new();
 
     /// <summary>
-    /// Nothing is delivered either way, and nothing is closed: what is sent meanwhile arrives after <see cref="Heal"/>, as it does when
-    /// a network comes back that only lost packets.
+    /// Stops delivery in both directions without closing any connection. Data sent in the meantime arrives after
+    /// <see cref="Heal"/>, as when a network recovers from packet loss.
     /// </summary>
     public void BlackHole()
     {
@@ -42,14 +42,16 @@ internal class TcpProxy : IAsyncDisposable
         ToNode.Hold();
     }
 
-    /// <summary>New connections are refused, those that are open are broken.</summary>
+    /// <summary>Refuses new connections and resets the open ones.</summary>
     public void Refuse()
     {
         _listener.Stop();
         Cut();
     }
 
-    /// <summary>Everything works again; a connection that has lost bytes is broken first, because its stream would be damaged.</summary>
+    /// <summary>
+    /// Removes all faults. Connections that have lost data are reset first, because their streams would be corrupt.
+    /// </summary>
     public void Heal()
     {
         foreach (var connection in All().Where(c => c.LostBytes))
@@ -63,28 +65,32 @@ internal class TcpProxy : IAsyncDisposable
         _accepting = AcceptAsync(_listener);
     }
 
-    /// <summary>New connections go to another server, as behind a failover; those that are open are broken.</summary>
+    /// <summary>Directs new connections to another server, as after a failover, and resets the open ones.</summary>
     public void MoveTo(int target)
     {
         _target = target;
         Cut();
     }
 
-    /// <summary>Breaks every connection by a reset; new ones are accepted.</summary>
+    /// <summary>Resets every connection. New connections are still accepted.</summary>
     public void Cut()
     {
         foreach (var connection in All())
             connection.Reset();
     }
 
-    /// <summary>The server sees every connection closed; the node sees nothing and hears nothing more on them.</summary>
+    /// <summary>
+    /// Closes the server side of every connection. The node does not notice and receives nothing more.
+    /// </summary>
     public void LeaveNodeHalfOpen()
     {
         foreach (var connection in All())
             connection.CloseServerSide();
     }
 
-    /// <summary>The node sees every connection closed; the server sees nothing and hears nothing more on them.</summary>
+    /// <summary>
+    /// Closes the node side of every connection. The server does not notice and receives nothing more.
+    /// </summary>
     public void LeaveServerHalfOpen()
     {
         foreach (var connection in All())
@@ -115,7 +121,7 @@ internal class TcpProxy : IAsyncDisposable
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException or InvalidOperationException)
         {
-            // It was told to refuse, or to end.
+            // The proxy is refusing connections or shutting down.
         }
     }
 

@@ -3,7 +3,7 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Faults.Soaks;
 
-/// <summary>Fault after fault on one cluster, at random from a seed, with every checker running all the time.</summary>
+/// <summary>Injects a seeded random sequence of faults into a cluster while all checkers run continuously.</summary>
 internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int seed, Action<string> say)
 {
     private static readonly TimeSpan Lease = StoreCluster.TimedLease;
@@ -19,7 +19,7 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
 
     public TimeSpan Duration => duration;
 
-    /// <summary>All stores, less Kubernetes where no API server can be started.</summary>
+    /// <summary>All stores, except Kubernetes if no API server can be started.</summary>
     public static string[] StoresHere => [.. Fault.Everywhere.Where(store => store != "kubernetes" || KubernetesServer.IsAvailable)];
 
     public IReadOnlyList<string> Stores => stores;
@@ -32,10 +32,10 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
 
     public IReadOnlyList<string> Violations => _violations;
 
-    /// <summary>What came later than its bound.</summary>
+    /// <summary>The time bounds that were missed.</summary>
     public IReadOnlyList<string> Overdue => _overdue;
 
-    /// <summary>How processes grew, one line for each store.</summary>
+    /// <summary>The growth in resource usage, one line per process.</summary>
     public IReadOnlyList<string> Growth => _growth;
 
     public IEnumerable<SoakFigures> Figures => _figures.Values;
@@ -46,7 +46,7 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
         foreach (var store in stores)
         {
             var end = RunClock.Now + duration / stores.Count;
-            // A cluster that does not come to rest is a finding, and the soak goes on with a new one.
+            // A cluster that does not converge is recorded as a violation, and the soak continues with a new one.
             while (RunClock.Now < end)
                 await SoakAsync(store, end);
         }
@@ -68,7 +68,7 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
                 cluster.Weigh();
                 fault = faults[_random.Next(faults.Length)];
                 var strike = await Strike.BeginAsync(cluster, fault, _random);
-                // One node lives as long as the soak, so that it shows whether a process grows.
+                // The last node is never killed as the leader, so that it lives long enough to reveal resource leaks.
                 if (fault.EndsLeader && strike.Leader == cluster.Nodes[^1])
                     continue;
                 strike = await strike.RunToRestAsync();
@@ -79,14 +79,14 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
                 if (RunClock.Now - told < BetweenLines)
                     continue;
                 told = RunClock.Now;
-                say($"  {store}: {(end - told).TotalSeconds:0} s left; {Strikes} faults, {Changes} changes of the leader, {_violations.Count} violations; last: {fault.Name}");
+                say($"  {store}: {(end - told).TotalSeconds:0} s left; {Strikes} faults, {Changes} leader changes, {_violations.Count} violations; last: {fault.Name}");
             }
 
             await cluster.CheckJobsAsync(wiped);
         }
         catch (Exception exception)
         {
-            // Whatever the harness did not bear: the soak goes on with another cluster.
+            // Record any failure of the harness and continue with a new cluster.
             cluster.Recording.Found(RunClock.Now, $"after '{fault?.Name}': {exception.Message}");
         }
 

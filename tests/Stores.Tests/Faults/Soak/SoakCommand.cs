@@ -3,15 +3,15 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Faults.Soaks;
 
-/// <summary>The command line of a soak.</summary>
+/// <summary>The command line of the soak test.</summary>
 internal static class SoakCommand
 {
     private const string Usage = """
         ./test soak [DURATION] [--store redis|postgres|etcd|kubernetes|file|quorum] [--seed N] [--report FILE]
-          DURATION        such as 90s or 10m, 60s without; without --store an equal part of it on each store
-          --store STORE   only one store; kubernetes needs kube-apiserver, or micromamba to fetch it
-          --seed N        the same faults in the same order as another run
-          --report FILE   where the report goes, default artifacts/soak.md
+          DURATION        total time, such as 90s or 10m (default: 60s), divided equally among the stores
+          --store STORE   test only this store; kubernetes needs kube-apiserver, or micromamba to fetch it
+          --seed N        repeat the fault sequence of the run with this seed
+          --report FILE   path of the report (default: artifacts/soak.md)
         """;
 
     public static async Task<int> RunAsync(string[] arguments)
@@ -41,7 +41,7 @@ internal static class SoakCommand
                     Console.WriteLine(Usage);
                     return 0;
                 default:
-                    await Console.Error.WriteLineAsync($"{arguments[i]} cannot be: see ./test soak --help");
+                    await Console.Error.WriteLineAsync($"The argument '{arguments[i]}' is unknown or has an invalid value. See ./test soak --help.");
                     return 2;
             }
         }

@@ -1,6 +1,6 @@
 namespace AspireElection.Faults.Soaks;
 
-/// <summary>What one kind of fault did on one store, over all its occurrences.</summary>
+/// <summary>The statistics of one kind of fault on one store.</summary>
 internal sealed class SoakFigures(string store, Fault fault)
 {
     public string Store => store;
@@ -9,9 +9,9 @@ internal sealed class SoakFigures(string store, Fault fault)
 
     public int Strikes { get; set; }
 
-    /// <summary>How long nobody led, each time that the leader changed; in milliseconds.</summary>
+    /// <summary>The time without a leader for each leader change, in milliseconds.</summary>
     public List<double> Gaps { get; } = [];
 
-    /// <summary>From the instant that the bound counts from until somebody led; in milliseconds.</summary>
+    /// <summary>The recovery times in milliseconds, measured from the same point as the fault's bound.</summary>
     public List<double> Recoveries { get; } = [];
 }

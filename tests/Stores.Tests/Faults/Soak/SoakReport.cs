@@ -5,28 +5,28 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Faults.Soaks;
 
-/// <summary>What a soak found, as a page.</summary>
+/// <summary>Formats the results of a soak test as Markdown.</summary>
 internal static class SoakReport
 {
     public static string Of(Soak soak)
     {
         var text = new StringBuilder();
-        Line(text, $"# Soak of {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC");
+        Line(text, $"# Soak test of {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC");
         Line(text, $"");
-        Line(text, $"{soak.Duration.TotalSeconds:0} s on {string.Join(", ", soak.Stores)}, lease {StoreCluster.TimedLease.TotalSeconds:0.#} s, four workers, seed {soak.Seed}; {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
+        Line(text, $"{soak.Duration.TotalSeconds:0} s on {string.Join(", ", soak.Stores)}, lease duration {StoreCluster.TimedLease.TotalSeconds:0.#} s, four workers, seed {soak.Seed}; {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
         Line(text, $"");
-        Line(text, $"- changes of the leader: {soak.Changes}");
+        Line(text, $"- leader changes: {soak.Changes}");
         Line(text, $"- faults: {soak.Strikes}");
-        Line(text, $"- answers of the workers that were compared: {soak.Answers}");
-        Line(text, $"- the machine was late for {100 * Lateness.Share:0} % of the time: by so much others kept its cores from the workers");
+        Line(text, $"- status samples checked: {soak.Answers}");
+        Line(text, $"- scheduling delay caused by other load on the machine: {100 * Lateness.Share:0} % of the time");
         Line(text, $"- violations: {soak.Violations.Count}");
         foreach (var violation in soak.Violations)
             Line(text, $"  - {violation}");
-        Line(text, $"- later than their bound: {soak.Overdue.Count}");
+        Line(text, $"- missed time bounds: {soak.Overdue.Count}");
         foreach (var late in soak.Overdue)
             Line(text, $"  - {late}");
         Line(text, $"");
-        Line(text, $"| store | fault | times | nobody led, median ms | worst ms | led again after, median ms | worst ms | bound ms |");
+        Line(text, $"| store | fault | count | no leader, median ms | worst ms | recovery, median ms | worst ms | bound ms |");
         Line(text, $"|---|---|---:|---:|---:|---:|---:|---:|");
         foreach (var f in soak.Figures.OrderBy(f => f.Store).ThenByDescending(f => f.Strikes))
         {
@@ -35,7 +35,7 @@ internal static class SoakReport
         }
 
         Line(text, $"");
-        Line(text, $"Growth of the processes that lived at the end, from the first rest of each:");
+        Line(text, $"Resource usage of the surviving processes, from their first measurement to the end:");
         foreach (var line in soak.Growth)
             Line(text, $"- {line}");
         return text.ToString().TrimEnd();

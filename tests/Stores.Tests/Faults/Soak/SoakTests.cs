@@ -2,14 +2,14 @@ using AspireElection.Tests.Mistakes;
 
 namespace AspireElection.Faults.Soaks;
 
-/// <summary>The soak as <c>./test all</c> has it: a minute.</summary>
+/// <summary>The one-minute soak test that <c>./test all</c> runs.</summary>
 [Collection(FaultTestsAlone.Name)]
 public sealed class SoakTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(60);
 
     [Fact, FullTier]
-    public async Task A_minute_of_random_faults()
+    public async Task A_minute_of_random_faults_causes_no_violation_and_misses_no_bound()
     {
         var soak = new Soak(Soak.StoresHere, Duration, Environment.TickCount, output.WriteLine);
         await soak.RunAsync();
@@ -17,6 +17,6 @@ public sealed class SoakTests(ITestOutputHelper output)
         output.WriteLine(report);
         await SoakCommand.WriteAsync(Path.Combine(SourceFolder.Root, "artifacts", "soak.md"), report);
         Assert.True(soak.Violations is [] && soak.Overdue is [], string.Join('\n', soak.Violations.Concat(soak.Overdue)));
-        Assert.True(soak.Changes >= 6, $"The leader changed {soak.Changes} times only.");
+        Assert.True(soak.Changes >= 6, $"The leader changed only {soak.Changes} times.");
     }
 }

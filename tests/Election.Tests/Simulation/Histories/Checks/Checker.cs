@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A rule that every history keeps. It looks after each step and fails the history when the rule is broken.</summary>
+/// <summary>Checks one invariant after each step of a history, and fails the history if it is violated.</summary>
 internal abstract class Checker(History history)
 {
     protected History History => history;
@@ -30,60 +30,63 @@ internal abstract class Checker(History history)
         new Settles(history),
     ];
 
-    /// <summary>After each step.</summary>
+    /// <summary>Called after each step.</summary>
     public virtual void Look()
     {
     }
 
-    /// <summary>A node believes in a leadership that it did not believe in before.</summary>
+    /// <summary>Called when a node first reports a new leadership.</summary>
     public virtual void Began(Reign reign)
     {
     }
 
-    /// <summary>A node does not believe in its leadership any more.</summary>
+    /// <summary>Called when a node has stepped down or its process has ended.</summary>
     public virtual void Ended(Reign reign)
     {
     }
 
-    /// <summary>The store granted the seat.</summary>
+    /// <summary>Called when the store grants the lease.</summary>
     public virtual void Granted(string who, long token)
     {
     }
 
-    /// <summary>The store took a seat back from its holder.</summary>
+    /// <summary>Called when the store executes a release of the lease.</summary>
     public virtual void Released(long token)
     {
     }
 
-    /// <summary>A node sent a request.</summary>
+    /// <summary>Called when a node sends a request.</summary>
     public virtual void Sent(int node, string what)
     {
     }
 
-    /// <summary>The store carried out a request.</summary>
+    /// <summary>Called when the store executes a request.</summary>
     public virtual void Served(int node, string what)
     {
     }
 
-    /// <summary>Work of a leader began to run.</summary>
+    /// <summary>Called when a run of leader work starts.</summary>
     public virtual void Started(WorkRun run)
     {
     }
 
-    /// <summary>The store's ledger took a value.</summary>
+    /// <summary>Called when the store accepts a write to the ledger.</summary>
     public virtual void Recorded(Term term, string key, string value)
     {
     }
 
-    /// <summary>The store lost its ledger.</summary>
+    /// <summary>Called when the store loses its ledger.</summary>
     public virtual void Forgot()
     {
     }
 
-    /// <summary>What is still to come, for which the history goes on when it is quiet; null when nothing is.</summary>
+    /// <summary>
+    /// Describes a liveness condition that is not yet met and keeps the history running after the last fault, or
+    /// returns null if there is none.
+    /// </summary>
     public virtual string? Outstanding() => null;
 
-    /// <summary>The history is over.</summary>
+    /// <summary>Called when the history ends.</summary>
     public virtual void Finish()
     {
     }

@@ -2,7 +2,10 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A job that runs once is on record as done only after a run of it had its effect: a lost one is repeated by nobody.</summary>
+/// <summary>
+/// A run-once job is recorded as done only after one of its runs took effect. Otherwise the job would be lost, because
+/// no leader repeats it.
+/// </summary>
 internal sealed class DoneMeansDone : Checker
 {
     private bool _hadItsEffect;
@@ -13,6 +16,6 @@ internal sealed class DoneMeansDone : Checker
     public override void Recorded(Term term, string key, string value)
     {
         if (!_hadItsEffect && JobState.FromJson(value) is { Job: LeaderWork.Once, DoneVersion: LeaderWork.Version })
-            Fail($"{LeaderWork.Once} is on record as done by {term.Token}, and no run of it had any effect");
+            Fail($"{LeaderWork.Once} was recorded as done in term {term.Token}, but no run of it took effect");
     }
 }

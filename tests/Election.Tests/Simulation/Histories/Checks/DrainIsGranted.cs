@@ -1,7 +1,7 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Who resigns in an orderly way gives the seat back only after its work has ended or the drain limit has passed.
+/// A leader that resigns gracefully releases the lease only after its work has finished or the drain limit has elapsed.
 /// </summary>
 internal sealed class DrainIsGranted(History history) : Checker(history)
 {
@@ -27,6 +27,6 @@ internal sealed class DrainIsGranted(History history) : Checker(history)
             return;
         var limit = reign.Host.Clock.InTrueTime(History.Plan.DrainLimit.Ticks) - s_slack;
         if (!_toldAt.TryGetValue(reign.Leadership, out var told) || Now - told < limit)
-            Fail($"node {reign.Node.Index} gave back {token} while {running.What} still had time to drain");
+            Fail($"node {reign.Node.Index} released term {token} while {running.What} still had time to drain");
     }
 }

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// No leadership is thrown away: it is lost only if the store does not hold it any more, and makes way only where
-/// somebody of higher priority may stand.
+/// No leadership ends without cause: it is lost only if the store no longer holds its lease, and it is preempted only
+/// if a candidate with a higher priority may be campaigning.
 /// </summary>
 internal sealed class EndsForAReason(History history) : Checker(history)
 {
@@ -10,12 +10,12 @@ internal sealed class EndsForAReason(History history) : Checker(history)
     {
         switch (reign.Leadership.EndedBecause)
         {
-            // A session that its client gave up holds its locks until the server hears of it.
+            // Sessions are exempt: a session that its client abandoned keeps its locks until the server notices.
             case LossReason.Lost when History.Plan.Kind != StoreKind.Session && History.Server.LeaseLeft(reign.Leadership.Term) is { } left:
-                Fail($"node {reign.Node.Index} gave up {reign.Token} as lost, and the store would have kept it for {left / 1e4:0.0} ms");
+                Fail($"node {reign.Node.Index} reported term {reign.Token} as lost, but its lease was valid for another {left / 1e4:0.0} ms");
                 break;
             case LossReason.Preempted when Lowest(reign.Node) >= History.Nodes.Where(n => n != reign.Node).Max(Highest):
-                Fail($"node {reign.Node.Index} made way with {reign.Token} for nobody better");
+                Fail($"node {reign.Node.Index} yielded term {reign.Token}, but no candidate has a higher priority");
                 break;
         }
     }

@@ -1,7 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Where nothing fails, who ends a leadership on purpose gives the seat back at once instead of leaving it to its end.
+/// In the absence of faults, a leader that steps down voluntarily releases the lease immediately instead of letting it
+/// expire.
 /// </summary>
 internal sealed class GivesBack(History history) : Checker(history)
 {
@@ -29,7 +30,7 @@ internal sealed class GivesBack(History history) : Checker(history)
         if (_due.Count == 0 || Now <= _due[0].By)
             return;
         if (IsCalm())
-            Fail($"node {_due[0].Reign.Node.Index} ended {_due[0].Reign.Token} as {_due[0].Reign.Leadership.EndedBecause} and did not give it back");
+            Fail($"node {_due[0].Reign.Node.Index} ended term {_due[0].Reign.Token} as {_due[0].Reign.Leadership.EndedBecause} but did not release the lease");
         _due.RemoveAt(0);
     }
 

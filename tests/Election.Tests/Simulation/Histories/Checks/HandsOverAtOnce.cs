@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// A seat that is given back is taken at once, not when a lease ends, where somebody waits whom nothing disturbs; each
-/// waiter that is disturbed may cost one grace. Of those who wait one is woken.
+/// If a healthy candidate is waiting, a released lease is acquired immediately, without waiting for expiry. Each waiter
+/// that is affected by a fault may add one grace period. A release wakes only one waiter.
 /// </summary>
 internal sealed class HandsOverAtOnce(History history) : Checker(history)
 {
@@ -36,19 +36,22 @@ internal sealed class HandsOverAtOnce(History history) : Checker(history)
     public override void Served(int node, string what)
     {
         if (_releasedAt >= 0 && node != _releasedBy?.Index && what == "acquire" && ++_asked > 2 && History.CalmSince <= Settled)
-            Fail($"{_asked} candidates asked for one seat that was given back");
-        // In a folder the number of a term is taken first and its record written then: whoever is disturbed between the
-        // two keeps the seat for a lease without having been granted it (history 3160).
+            Fail($"one release caused {_asked} acquire requests");
+        // The file store first claims the term number and then writes the record. A node that is hit by a fault between
+        // the two steps blocks the election for a lease duration without having been granted the lease (seed 3160).
         if (_releasedAt >= 0 && what == "create the term" && node != _releasedBy?.Index && !_ready.Exists(n => n.Index == node))
             _takenBy = Now + 2 * History.Plan.Lease.Ticks;
-        // A statement that is broken off may keep the seat for as long as its session may be silent.
-        if (_releasedAt >= 0 && what == "take the seat" && !_ready.Exists(n => n.Index == node))
+        // An interrupted statement may hold the lock until its session reaches the idle timeout.
+        if (_releasedAt >= 0 && what == "acquire the lease" && !_ready.Exists(n => n.Index == node))
             _takenBy = Now + 2 * History.Plan.Lease.Ticks;
     }
 
     public override void Began(Reign reign) => _releasedAt = -1;
 
-    /// <summary>Who is disturbed may not hear that it was granted the seat, which is then kept as long as any other.</summary>
+    /// <summary>
+    /// Stops checking if a node that is affected by a fault is granted the lease. It may never receive the grant, and
+    /// the lease is then held until it expires.
+    /// </summary>
     public override void Granted(string who, long token)
     {
         if (_releasedAt >= 0 && !_ready.Exists(n => n.Candidate?.Id.ToString() == who))
@@ -62,16 +65,19 @@ internal sealed class HandsOverAtOnce(History history) : Checker(history)
         if (!IsStoreCalm(_releasedAt) || !IsFair(_releasedBy!, _releasedAt) || !_ready.TrueForAll(n => IsReady(n, _releasedAt)))
             _releasedAt = -1;
         else if (Now > _takenBy)
-            Fail($"nobody has taken the seat {(Now - _releasedAt) / 1e4} ms after it was given back");
+            Fail($"no node has acquired the lease {(Now - _releasedAt) / 1e4} ms after its release");
     }
 
     private bool IsStoreCalm(long since) => History.StoreCalmSince is { } calm && calm <= since;
 
-    /// <summary>Whoever gives the seat back has its own part to do; it may have ended since.</summary>
+    /// <summary>
+    /// Whether the releasing node, which also takes part in the handover, has been free of faults. Also true if its
+    /// process has exited since.
+    /// </summary>
     private static bool IsFair(Node node, long since) =>
         node is not { Host: { } host, Connection: { } connection } || (host.Runs && host.RunsSince <= since && connection.Weather.IsFair && connection.Weather.FairSince <= since);
 
-    /// <summary>It stands, and nothing has disturbed it.</summary>
+    /// <summary>Whether the node is campaigning and has been free of faults since the given time.</summary>
     private static bool IsReady(Node node, long since) =>
         node is { TakesPart: true, Host: { Runs: true } host, Connection: { IsUp: true } connection } && node.StartedAt <= since && node.ResignedAt <= since && node.LedUntil <= since &&
         host.RunsSince <= since && connection.Weather.IsFair && connection.Weather.FairSince <= since && connection.ConnectedSince <= since;

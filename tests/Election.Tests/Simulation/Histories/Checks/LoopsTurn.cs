@@ -1,6 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The loops of a candidate whose process runs go on turning, whatever its store and its work do.</summary>
+/// <summary>
+/// The loops of a candidate keep iterating while its process runs, regardless of its store and its work.
+/// </summary>
 internal sealed class LoopsTurn(History history) : Checker(history)
 {
     private long _nextLook;
@@ -15,7 +17,7 @@ internal sealed class LoopsTurn(History history) : Checker(history)
         foreach (var node in History.Nodes)
         {
             if (node is { TakesPart: true, Host: { Runs: true } host } && Now - Math.Max(host.RunsSince, node.StartedAt) > limit.Ticks * 2 && node.Candidate!.LoopSilence > limit)
-                Fail($"the loops of node {node.Index} have stood still for {node.Candidate.LoopSilence}");
+                Fail($"the loops of node {node.Index} have been stalled for {node.Candidate.LoopSilence}");
         }
     }
 }

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Once a leadership is over its work is told: at once, and after a suspend, in which timers stand still, within the
-/// slice in which the core sleeps.
+/// When a leadership ends, its <c>Lost</c> token is canceled immediately. After a suspend, during which timers stop, it
+/// is canceled within one sleep interval of the deadline watcher.
 /// </summary>
 internal sealed class LossIsTold(History history) : Checker(history)
 {
@@ -24,7 +24,7 @@ internal sealed class LossIsTold(History history) : Checker(history)
             if (!reign.Host.IsAlive || reign.Leadership.Lost.IsCancellationRequested)
                 _over.RemoveAt(i);
             else if (reign.Host.Runs && Now > Math.Max(reign.EndedAt!.Value, reign.Host.RunsSince) + Slice(reign))
-                Fail($"node {reign.Node.Index} did not tell its work that term {reign.Token} is over");
+                Fail($"node {reign.Node.Index} did not signal the end of term {reign.Token} to its work");
         }
     }
 

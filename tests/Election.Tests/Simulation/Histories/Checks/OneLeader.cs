@@ -1,13 +1,13 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// At most one node believes that it leads, at any instant of true time. Where the store broke its word the old leader
-/// may believe for a little longer: as long as it takes to hear of it, and until the end of its trust at most. Whoever knew
-/// then that it leads is not excused.
+/// At any instant of true time, at most one node considers itself the leader. If the store lost acknowledged state, the
+/// old leader may overlap with the new one until it is notified, and at most until its trust window ends. The exemption
+/// does not apply if the new leader knew that the old term was still live.
 /// </summary>
 internal sealed class OneLeader(History history) : Checker(history)
 {
-    /// <summary>What is promised where the connection is up.</summary>
+    /// <summary>The guaranteed notification delay on a healthy connection.</summary>
     private static readonly long s_untilTold = TimeSpan.FromMilliseconds(50).Ticks;
 
     public override void Look()
@@ -19,7 +19,7 @@ internal sealed class OneLeader(History history) : Checker(history)
                 continue;
             if (one is not null && !IsExcused(one, reign))
             {
-                Fail($"node {one.Node.Index} leads with {one.Token} and node {reign.Node.Index} with {reign.Token}");
+                Fail($"two leaders: node {one.Node.Index} in term {one.Token} and node {reign.Node.Index} in term {reign.Token}");
                 return;
             }
 
@@ -30,7 +30,7 @@ internal sealed class OneLeader(History history) : Checker(history)
     private bool IsExcused(Reign one, Reign other)
     {
         var (old, young) = one.GrantedAt < other.GrantedAt ? (one, other) : (other, one);
-        // Whatever the store has forgotten: who knows of a living term does not take its seat.
+        // Even after a data loss, a candidate that knows of a live term must not acquire the lease.
         if (History.KnewOf.GetValueOrDefault(young.Token)?.Contains(old.Token) == true || History.Told.Exists(
             t => t.Host == young.Host && t.Term == old.Token && t.Until > young.GrantedAt + s_untilTold && t.At + UnderWay(young) < young.GrantedAt))
         {
@@ -39,7 +39,7 @@ internal sealed class OneLeader(History history) : Checker(history)
 
         foreach (var (at, told) in History.Plan.WaitsForExpiry ? History.DataLosses : History.Breaks)
         {
-            // A file that was created before the folder was emptied may be granted after it.
+            // A term whose file was created before the folder was emptied may be granted afterwards.
             if (at >= old.GrantedAt - (History.Plan.Kind == StoreKind.Folder ? RoundTrip : 0) && Now <= BelievesUntil(old, young.GrantedAt, at, told))
                 return true;
         }
@@ -47,26 +47,32 @@ internal sealed class OneLeader(History history) : Checker(history)
         return false;
     }
 
-    /// <summary>A piece of news, a question and its answer; of files each is some operations.</summary>
+    /// <summary>
+    /// The time for a notification, a request and its response. In the file store, each takes several operations.
+    /// </summary>
     private long RoundTrip => History.Plan.UsualDelay * (History.Plan.Kind == StoreKind.Folder ? 20 : 4);
 
-    /// <summary>For how long a request for the seat may be on its way that was sent before its sender was told of anything.</summary>
+    /// <summary>
+    /// How long an acquire request can be in flight that was sent before its sender learned of the live term.
+    /// </summary>
     private long UnderWay(Reign reign) => reign.Node.Connection is { } connection && connection.Weather.IsFair && connection.Weather.FairSince + History.Plan.Lease.Ticks < reign.GrantedAt
         ? RoundTrip
         : History.Plan.Lease.Ticks;
 
-    /// <summary>Until when the leader of a term may believe in it after the store broke its word.</summary>
+    /// <summary>
+    /// The latest time at which the old leader must step down after the store lost acknowledged state.
+    /// </summary>
     private long BelievesUntil(Reign old, long succeededAt, long brokenAt, bool told)
     {
         var trust = History.Plan.Lease - (History.Plan.Margin ?? History.Plan.Lease / 10);
         var endOfTrust = brokenAt + old.Host.Clock.InTrueTime(trust.Ticks);
         var connection = old.Node.Connection!;
-        // What was held up keeps up what comes after it, for a lease at most.
+        // A delayed message blocks the later ones for at most one lease duration.
         var isUp = connection.IsConnected && connection.Weather.IsFair && connection.Weather.FairSince + History.Plan.Lease.Ticks < brokenAt &&
             old.Host.RunsSince <= brokenAt && (told || connection.ConnectedSince + History.Plan.Lease.Ticks < brokenAt);
         if (!isUp)
             return endOfTrust;
-        // Who is not told of the break itself is told of the next leader, and asks.
+        // A leader that is not notified of the loss itself is notified of the next leader, and then queries the store.
         var heard = told ? Math.Max(brokenAt, connection.ConnectedSince) : Math.Max(brokenAt, succeededAt) + RoundTrip;
         return Math.Min(endOfTrust, heard + s_untilTold);
     }

@@ -1,6 +1,9 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A fenced resource takes no write of an older term after one of a newer, nor one of an equal token of another holder.</summary>
+/// <summary>
+/// A fenced resource never accepts a write from an older term after one from a newer term, nor a write with the same
+/// token from a different holder.
+/// </summary>
 internal sealed class RegisterNeverGoesBack : Checker
 {
     private Term? _last;
@@ -11,7 +14,7 @@ internal sealed class RegisterNeverGoesBack : Checker
     private void Took(Term term, string what)
     {
         if (_last is { } last && (term.Token < last.Token || (term.Token == last.Token && term.Candidate != last.Candidate)))
-            Fail($"the register took a {what} of {term.Token} by {term.Candidate} after one of {last.Token} by {last.Candidate}");
+            Fail($"the register accepted a {what} with token {term.Token} from {term.Candidate} after token {last.Token} from {last.Candidate}");
         _last = term;
     }
 }

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Within a bound after the last fault there is one leader, of the highest priority of those that take part, and all of
-/// them agree on who it is and on its term. The history ends when it has been so for a lease.
+/// Within a bounded time after the last fault, there is one leader, it has the highest priority of all participants,
+/// and they all agree on the leader and its term. The history ends once this has held for a lease duration.
 /// </summary>
 internal sealed class Settles(History history) : Checker(history)
 {
@@ -31,9 +31,9 @@ internal sealed class Settles(History history) : Checker(history)
     public override void Finish()
     {
         if (Unsettled() is { } what)
-            Fail($"{(Now - History.Plan.QuietFrom) / 1e7:0.0} s after the last fault {what}");
+            Fail($"{(Now - History.Plan.QuietFrom) / 1e7:0.0} s after the last fault, {what}");
         else if (!_isSettled && History.Nodes.Any(n => n.TakesPart))
-            Fail($"{(Now - History.Plan.QuietFrom) / 1e7:0.0} s after the last fault nothing has stayed as it is for a lease");
+            Fail($"{(Now - History.Plan.QuietFrom) / 1e7:0.0} s after the last fault, the election has not been stable for a lease duration");
     }
 
     private string? Unsettled()
@@ -46,13 +46,13 @@ internal sealed class Settles(History history) : Checker(history)
             return $"{leading.Count} nodes lead";
         var leader = leading[0];
         if (here.FirstOrDefault(n => n.Priority > leader.Priority) is { } better)
-            return $"node {leader.Index} leads with priority {leader.Priority}, and node {better.Index} has {better.Priority}";
+            return $"node {leader.Index} leads with priority {leader.Priority}, but node {better.Index} has {better.Priority}";
         foreach (var node in here)
         {
             if (node.Candidate!.Leader is not { } seen)
                 return $"node {node.Index} sees no leader";
             if (seen.Term != leader.Reign!.Token || seen.NodeId != leader.Candidate!.Id.NodeId)
-                return $"node {node.Index} sees {seen.NodeId} with {seen.Term} lead, and node {leader.Index} leads with {leader.Reign.Token}";
+                return $"node {node.Index} sees {seen.NodeId} as the leader in term {seen.Term}, but node {leader.Index} leads in term {leader.Reign.Token}";
         }
 
         return null;

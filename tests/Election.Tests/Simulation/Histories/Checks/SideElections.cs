@@ -1,8 +1,9 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The other elections of processes that share sessions: never two leaders while the store keeps its word in that
-/// election, tokens grow, and in the end the best of each leads and all of its candidates know.
+/// Checks the additional (side) elections of processes that share sessions. Each has at most one leader unless the
+/// store lost its state, its tokens increase, and eventually its highest-priority candidate leads and all of its
+/// candidates agree.
 /// </summary>
 internal sealed class SideElections(History history) : Checker(history)
 {
@@ -18,12 +19,14 @@ internal sealed class SideElections(History history) : Checker(history)
         _grantedAt[(election, token)] = Now;
     }
 
-    /// <summary>The store broke its word in one election, or in all.</summary>
+    /// <summary>
+    /// Records that the store lost acknowledged state of one election, or of all if the name is null.
+    /// </summary>
     public void Broke(string? election)
     {
         foreach (var one in History.Elections.Where(e => election is null || e == election))
         {
-            History.Log.Note($"the store broke its word in {one}");
+            History.Log.Note($"the store lost acknowledged state of {one}");
             if (!_breaks.TryGetValue(one, out var breaks))
                 _breaks[one] = breaks = [];
             breaks.Add(Now);
@@ -32,10 +35,10 @@ internal sealed class SideElections(History history) : Checker(history)
 
     public void Began(SideNode node, Leadership held)
     {
-        History.Log.Note($"node {node.Node.Index} leads {node.Election} with {held.Token}");
+        History.Log.Note($"node {node.Node.Index} leads {node.Election} in term {held.Token}");
         var highest = _highest.GetValueOrDefault(node.Election);
         if (held.Token <= highest && !IsExcused(node, held.Token, long.MinValue))
-            Fail($"node {node.Node.Index} leads {node.Election} with {held.Token} after a leader with {highest}");
+            Fail($"node {node.Node.Index} leads {node.Election} with token {held.Token} after a leader with token {highest}");
         _highest[node.Election] = Math.Max(highest, held.Token);
     }
 
@@ -49,7 +52,7 @@ internal sealed class SideElections(History history) : Checker(history)
                 if (node.Side(election) is not { Held: not null, Host.Runs: true } side)
                     continue;
                 if (one is not null && !AreExcused(one, side))
-                    Fail($"node {one.Node.Index} leads {election} with {one.Held!.Token} and node {node.Index} with {side.Held.Token}");
+                    Fail($"two leaders in {election}: node {one.Node.Index} in term {one.Held!.Token} and node {node.Index} in term {side.Held.Token}");
                 one = side;
             }
         }
@@ -60,7 +63,7 @@ internal sealed class SideElections(History history) : Checker(history)
         foreach (var election in History.Elections.Skip(1))
         {
             if (Unsettled([.. Everybody.Where(s => s.Election == election && s.Node.TakesPart)]) is { } what)
-                return $"of {election} {what}";
+                return $"in {election}, {what}";
         }
 
         return null;
@@ -69,7 +72,7 @@ internal sealed class SideElections(History history) : Checker(history)
     public override void Finish()
     {
         if (Outstanding() is { } what)
-            Fail($"{(Now - History.Plan.QuietFrom) / 1e7:0.0} s after the last fault {what}");
+            Fail($"{(Now - History.Plan.QuietFrom) / 1e7:0.0} s after the last fault, {what}");
     }
 
     private static string? Unsettled(List<SideNode> here)
@@ -79,9 +82,9 @@ internal sealed class SideElections(History history) : Checker(history)
         if (here.Where(s => s.Held is not null).ToList() is not [var leader])
             return $"{here.Count(s => s.Held is not null)} nodes lead";
         if (here.Find(s => s.Priority > leader.Priority) is { } better)
-            return $"node {leader.Node.Index} leads with priority {leader.Priority}, and node {better.Node.Index} has {better.Priority}";
+            return $"node {leader.Node.Index} leads with priority {leader.Priority}, but node {better.Node.Index} has {better.Priority}";
         return here.Find(s => s.Candidate.Leader?.Term != leader.Held!.Token) is { } blind
-            ? $"node {blind.Node.Index} sees {blind.Candidate.Leader?.Term}, and node {leader.Node.Index} leads with {leader.Held!.Token}"
+            ? $"node {blind.Node.Index} sees term {blind.Candidate.Leader?.Term}, but node {leader.Node.Index} leads in term {leader.Held!.Token}"
             : null;
     }
 

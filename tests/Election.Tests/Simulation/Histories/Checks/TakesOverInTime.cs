@@ -1,16 +1,19 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// When a leader is gone another leads as soon as its lease is over, where somebody waits whom nothing disturbs: the bound
-/// of a takeover after a crash. Counted from the last that kept the seat at the store; each candidate that is disturbed may
-/// be offered the seat in vain and cost a grace, and whoever has just come back is given time to find its place.
+/// Bounds the failover time: if a healthy candidate is waiting, a new leader is elected as soon as the old lease
+/// expires. The bound starts at the last request that extended the lease. Each candidate that is affected by a fault
+/// may be offered the lease without acquiring it, which adds a grace period, and a node that has just recovered gets
+/// time to rejoin the queue.
 /// </summary>
 internal sealed class TakesOverInTime(History history) : Checker(history)
 {
     private static readonly long s_slack = TimeSpan.FromMilliseconds(60).Ticks;
     private static readonly long s_longestGrace = TimeSpan.FromMilliseconds(250).Ticks;
 
-    /// <summary>A lease of whole seconds is ended up to half a second after its end, and is told so.</summary>
+    /// <summary>
+    /// Allows for etcd, which counts leases in whole seconds and expires them up to half a second late.
+    /// </summary>
     private static readonly long s_late = TimeSpan.FromSeconds(1).Ticks;
 
     private long _keptAt;
@@ -21,7 +24,10 @@ internal sealed class TakesOverInTime(History history) : Checker(history)
 
     private double Slowest { get; } = Math.Min(history.Plan.ServerRate, history.Plan.Nodes.Min(n => n.Rate));
 
-    /// <summary>What a node needs to be in line again: its back-off, what is still on its way, the end of its old work, a hold-off.</summary>
+    /// <summary>
+    /// The time that a node needs to rejoin the queue: its backoff, requests in flight, the end of its previous work
+    /// and a hold-off.
+    /// </summary>
     private long Return => (long)((3 * Lease + History.Plan.DrainLimit.Ticks) / Slowest);
 
     public override void Granted(string who, long token) => _keptAt = Now;
@@ -35,8 +41,10 @@ internal sealed class TakesOverInTime(History history) : Checker(history)
         }
     }
 
-    /// <summary>Whatever a session does keeps all its seats.</summary>
-    private static bool IsOfSession(string what) => what is "beat" or "take the seat" or "take seats" or "give back" or "tell";
+    /// <summary>
+    /// Whether the operation is a statement on a session. Any statement extends all leases of its session.
+    /// </summary>
+    private static bool IsOfSession(string what) => what is "keep alive" or "acquire the lease" or "acquire side leases" or "release leases" or "notify";
 
     public override void Look()
     {
@@ -58,7 +66,7 @@ internal sealed class TakesOverInTime(History history) : Checker(history)
         if (ready == long.MaxValue)
             return;
         var isQueue = History.Plan.Kind == StoreKind.Queue;
-        // Whoever is before others in a line of keys keeps its place for as long as it was last kept.
+        // In etcd's queue of keys, a waiter keeps its position until its own lease expires.
         var grace = isQueue ? (long)(Lease / Slowest) + s_late : (long)(Math.Min(Lease / 4, s_longestGrace) * 1.25);
         var one = (History.Plan.Kind == StoreKind.Lease ? 20 : 60) * History.Plan.UsualDelay + s_slack;
         var by = Math.Max(Math.Max(_leaderlessSince, _keptAt + (long)(Lease / Slowest)), Math.Max(ready, calm == 0 ? 0 : calm + Return))
@@ -66,10 +74,13 @@ internal sealed class TakesOverInTime(History history) : Checker(history)
             + (History.Plan.WaitsForExpiry ? (long)(Lease / Slowest) : 0);
         _nextLook = by;
         if (Now > by)
-            Fail($"nobody has led for {(Now - _leaderlessSince) / 1e4:0} ms; the seat was last kept {(Now - _keptAt) / 1e4:0} ms ago, and somebody has waited in peace for {(Now - ready) / 1e4:0} ms");
+            Fail($"there has been no leader for {(Now - _leaderlessSince) / 1e4:0} ms; the lease was last extended {(Now - _keptAt) / 1e4:0} ms ago, and a healthy candidate has been waiting for {(Now - ready) / 1e4:0} ms");
     }
 
-    /// <summary>From when on a node certainly stands; never where it does not, or is disturbed now.</summary>
+    /// <summary>
+    /// The time from which a node is certainly campaigning, or <see cref="long.MaxValue"/> if it does not participate
+    /// or is affected by a fault.
+    /// </summary>
     private long ReadyAt(Node node)
     {
         if (node is not { TakesPart: true, Host: { Runs: true } host, Connection: { IsUp: true } connection } || !connection.Weather.IsFair)

@@ -1,12 +1,12 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The tokens of leaderships grow, each is the token of one leadership only, and a node that stopped believing in a
-/// leadership never believes in it again.
+/// Fencing tokens increase, each token belongs to only one leadership, and a node that has stepped down never resumes
+/// the same leadership.
 /// </summary>
 internal sealed class TokensGrow(History history) : Checker(history)
 {
-    /// <summary>Any time of a server, in µs, is later.</summary>
+    /// <summary>A lower bound for every server timestamp, in microseconds.</summary>
     private static readonly long s_earliest = (new DateTimeOffset(2025, 1, 1, 0, 0, 0, TimeSpan.Zero) - DateTimeOffset.UnixEpoch).Ticks / 10;
 
     private readonly Dictionary<long, Reign> _seen = [];
@@ -17,20 +17,21 @@ internal sealed class TokensGrow(History history) : Checker(history)
         if (_seen.TryGetValue(reign.Token, out var before) && (before.Leadership == reign.Leadership || !IsWithoutClock(reign.Token)))
         {
             Fail(before.Leadership == reign.Leadership
-                ? $"node {reign.Node.Index} believes again in its term {reign.Token}"
-                : $"token {reign.Token} of node {before.Node.Index} was given to node {reign.Node.Index} as well");
+                ? $"node {reign.Node.Index} resumed term {reign.Token} after stepping down"
+                : $"token {reign.Token} of node {before.Node.Index} was also granted to node {reign.Node.Index}");
             return;
         }
 
         _seen[reign.Token] = reign;
         if (reign.Token < _highest && !IsExcused(reign))
-            Fail($"node {reign.Node.Index} leads with {reign.Token} after a leader with {_highest}");
+            Fail($"node {reign.Node.Index} leads with token {reign.Token} after a leader with token {_highest}");
         _highest = Math.Max(_highest, reign.Token);
     }
 
     /// <summary>
-    /// Files have no clock at all. Of etcd's only the second is known, for ten minutes each time it is asked, so that a token may be too low by less
-    /// than two and by what the clocks have drifted; a node that it did not tell has none but its own.
+    /// Whether the token may be too low because the store lost state and has no reliable clock. The file store has no
+    /// clock. etcd reports its time in whole seconds and the result is used for ten minutes, so a token can be too low
+    /// by up to two seconds plus the clock drift. A node whose time request failed has only its own clock.
     /// </summary>
     private bool IsWithoutClock(long token) => History.Breaks.Count > 0 && History.Plan switch
     {
@@ -39,12 +40,12 @@ internal sealed class TokensGrow(History history) : Checker(history)
         _ => false,
     };
 
-    /// <summary>By how much the fastest node is ahead of the slowest in ten minutes, in µs.</summary>
+    /// <summary>How far the fastest clock drifts from the slowest in ten minutes, in microseconds.</summary>
     private long Drift { get; } = (long)((history.Plan.Nodes.Max(n => n.Rate) - history.Plan.Nodes.Min(n => n.Rate)) * 600_000_000);
 
     /// <summary>
-    /// It was granted before the store broke its word, and its grant was slow; or the store has no clock of its own, lost
-    /// its data, and the wall clock of a node that knew of nothing is behind.
+    /// Whether a lower token is acceptable: either it was granted before the store lost state and the grant arrived
+    /// late, or a store without a clock lost its data and a node that had seen no earlier token has a slow wall clock.
     /// </summary>
     private bool IsExcused(Reign reign) =>
         IsWithoutClock(reign.Token) || History.GrantedAt.TryGetValue(reign.Token, out var at) && History.Breaks.Any(b => b.At >= at);

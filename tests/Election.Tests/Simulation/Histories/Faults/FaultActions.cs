@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>What each fault does to the world when it begins and when it ends.</summary>
+/// <summary>Applies each kind of fault to the simulation when it starts, and reverts it when it ends.</summary>
 internal static class FaultActions
 {
     public static void Begin(History history, Fault fault)
@@ -57,7 +57,7 @@ internal static class FaultActions
         }
     }
 
-    /// <summary>A new life of a node meets the faults that act on its connection.</summary>
+    /// <summary>Applies the active network faults to the connections of a newly started process.</summary>
     public static void Greet(History history, Node node)
     {
         foreach (var fault in history.ActingFaults)

@@ -1,6 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Draws the faults of a history: few kinds in each, so that one seed tells something.</summary>
+/// <summary>
+/// Generates the faults of a history. Each history uses only a few kinds, so that a failing seed points to a cause.
+/// </summary>
 internal static class FaultDrawing
 {
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
@@ -16,7 +18,7 @@ internal static class FaultDrawing
         {
             var fault = One(dice, dice.Pick<FaultKind>(kinds), lease, nodes, dice.NextInt64(until));
             faults.Add(fault);
-            // Slow and then cut off: what was late in between is all that a leader has to go by.
+            // Follow a delay with a partition, so that the leader has only delayed responses to rely on.
             if (fault.Kind == FaultKind.Delay && dice.Hits(0.5))
                 faults.Add(new Fault(FaultKind.Partition, fault.At + dice.NextInt64(fault.Length), 2 * lease, fault.Nodes, Keeps: dice.Hits(0.5)));
         }
@@ -26,7 +28,7 @@ internal static class FaultDrawing
         return [.. faults.OrderBy(f => f.At)];
     }
 
-    /// <summary>The seat changes hands while everything is slow, and soon afterwards some are cut off: the new leader perhaps.</summary>
+    /// <summary>A handover under network delay, followed by a partition that may isolate the new leader.</summary>
     private static IEnumerable<Fault> SlowTakeover(Dice dice, long lease, int nodes, long at) =>
     [
         new Fault(FaultKind.Delay, at, lease / 2, (1 << nodes) - 1, Amount: lease / 3),
@@ -34,7 +36,10 @@ internal static class FaultDrawing
         new Fault(FaultKind.Partition, at + (long)(lease * dice.Between(0.2, 0.7)), 2 * lease, 1 + dice.Next((1 << nodes) - 2)),
     ];
 
-    /// <summary>A release is under way for leases, while the seat goes round: it may arrive in a later term of the same node.</summary>
+    /// <summary>
+    /// Delays a release for several lease durations while leadership rotates, so that it may arrive in a later term of
+    /// the same node.
+    /// </summary>
     public static IEnumerable<Fault> LateRelease(Dice dice, long lease, int nodes, long at) => !dice.Hits(0.05) ? [] :
     [
         new Fault(FaultKind.Delay, at, lease / 20, (1 << nodes) - 1, Amount: 4 * lease),
@@ -44,8 +49,9 @@ internal static class FaultDrawing
     ];
 
     /// <summary>
-    /// Only sessions can be ended. A database whose rows are deleted under a living leader shows none until the next
-    /// term; it is not one of the faults that are promised to be got over.
+    /// Substitutes fault kinds that do not apply to the store. Only PostgreSQL has sessions to end. It is never wiped,
+    /// because deleting its rows under a live leader hides that leader until the next term, and recovery from this is
+    /// not guaranteed.
     /// </summary>
     private static FaultKind Of(StoreKind store, FaultKind kind) => (store, kind) switch
     {
@@ -54,7 +60,10 @@ internal static class FaultDrawing
         _ => kind,
     };
 
-    /// <summary>What only shared sessions suffer from: one session ended or slow, the row of one election locked.</summary>
+    /// <summary>
+    /// Generates the faults specific to shared sessions: a terminated session, a slow session and a locked election
+    /// row.
+    /// </summary>
     public static IEnumerable<Fault> DrawOfSessions(Dice dice, long lease, int nodes, int elections, long until)
     {
         for (var i = dice.Hits(0.5) ? dice.Next(1, 6) : 0; i > 0; i--)
@@ -69,7 +78,8 @@ internal static class FaultDrawing
             };
         }
 
-        // A leader that does not hear that all locks are gone: who comes first has to wait for the end of its trust.
+        // A partitioned leader does not learn that a restart dropped all locks, so its successor must wait until its
+        // trust window ends.
         if (dice.Hits(0.15))
         {
             var at = dice.NextInt64(until);

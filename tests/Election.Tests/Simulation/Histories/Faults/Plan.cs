@@ -2,23 +2,23 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Which store a history has: the code is that of the library, the server below it is simulated.</summary>
+/// <summary>The store of a history. The client code is the library's; only the server is simulated.</summary>
 internal enum StoreKind
 {
-    /// <summary>Redis: a lease with an end.</summary>
+    /// <summary>Redis: a lease with an expiry.</summary>
     Lease,
 
-    /// <summary>PostgreSQL: locks of a session that the server ends when it falls silent.</summary>
+    /// <summary>PostgreSQL: locks held by a session that the server ends after an idle timeout.</summary>
     Session,
 
     /// <summary>Files in a folder.</summary>
     Folder,
 
-    /// <summary>etcd: keys with leases, in the order of their creation.</summary>
+    /// <summary>etcd: keys with leases, ordered by creation.</summary>
     Queue,
 }
 
-/// <summary>What the leader's work does when it is told to stop.</summary>
+/// <summary>How the leader's work reacts to cancellation.</summary>
 internal enum WorkStyle
 {
     StopsAtOnce,
@@ -27,16 +27,16 @@ internal enum WorkStyle
     Throws,
 }
 
-/// <summary>One node of a history.</summary>
-/// <param name="Priority">Its priority at first.</param>
-/// <param name="Rate">How fast its clocks go.</param>
-/// <param name="Origin">Where its boot clock begins, in ticks.</param>
-/// <param name="WallOffset">How far its wall clock is off, in ticks.</param>
-/// <param name="StartsAt">When it joins; never when negative.</param>
-/// <param name="Work">How its work takes being told to stop.</param>
+/// <summary>The configuration of one node in a history.</summary>
+/// <param name="Priority">The initial priority.</param>
+/// <param name="Rate">The rate of its clocks relative to true time.</param>
+/// <param name="Origin">The initial value of its boot clock, in ticks.</param>
+/// <param name="WallOffset">The offset of its wall clock, in ticks.</param>
+/// <param name="StartsAt">When the node starts. Negative if no start is scheduled.</param>
+/// <param name="Work">How its work reacts to cancellation.</param>
 internal sealed record NodePlan(int Priority, double Rate, long Origin, long WallOffset, long StartsAt, WorkStyle Work);
 
-/// <summary>Everything about a history that is decided before it begins.</summary>
+/// <summary>All parameters of a history that are fixed before it starts.</summary>
 internal sealed record Plan(
     ulong Seed,
     StoreKind Kind,
@@ -52,19 +52,19 @@ internal sealed record Plan(
     IReadOnlyList<Fault> Faults,
     long QuietFrom)
 {
-    /// <summary>The store's client does not bound what it asks: the core has to.</summary>
+    /// <summary>Whether the store client never times out a renewal, so that the core has to.</summary>
     public bool StoreHasNoBounds { get; init; }
 
     /// <summary>Every node sets <see cref="ElectionOptions.FailoverOnDisconnect"/> to false.</summary>
     public bool WaitsForExpiry { get; init; }
 
-    /// <summary>How many elections more each process takes part in.</summary>
+    /// <summary>The number of additional elections in which each process participates.</summary>
     public int Sides { get; init; }
 
-    /// <summary>From here on everything has to be in order; the run ends then at the latest.</summary>
+    /// <summary>The time by which the election must have converged. The history ends then at the latest.</summary>
     public long SettledBy => QuietFrom + 12 * Lease.Ticks + DrainLimit.Ticks * 2 + TimeSpan.FromSeconds(15).Ticks;
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Kind}, seed {Seed}, lease {Lease.TotalMilliseconds} ms, {Nodes.Count} nodes, {Faults.Count} faults, {QuietFrom / Lease.Ticks} leases{(Mistake == WorldMistake.None ? "" : $", with {Mistake}")}");
+        $"{Kind}, seed {Seed}, lease {Lease.TotalMilliseconds} ms, {Nodes.Count} nodes, {Faults.Count} faults, {QuietFrom / Lease.Ticks} lease durations{(Mistake == WorldMistake.None ? "" : $", with {Mistake}")}");
 }

@@ -1,6 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Draws a plan from a seed: most are small, some have all nodes and sixty leases.</summary>
+/// <summary>
+/// Generates a plan from a seed. Most plans are small; some have five nodes or last sixty lease durations.
+/// </summary>
 internal static class PlanDrawing
 {
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
@@ -9,12 +11,12 @@ internal static class PlanDrawing
     {
         var dice = new Dice(seed).For((ulong)kind + 1);
         var lease = TimeSpan.FromMilliseconds(dice.Pick(300, 500, 1000, 2000, 10_000));
-        // Whole seconds, and two at least.
+        // etcd leases are whole seconds, with a minimum of two.
         if (kind == StoreKind.Queue && lease < TimeSpan.FromSeconds(2))
             lease = TimeSpan.FromSeconds(lease < TimeSpan.FromSeconds(1) ? 2 : 3);
         var wide = dice.Hits(0.3);
         var (slowest, fastest) = wide ? (0.81, 1.19) : (1.0, 1.095);
-        // A time service keeps the wall clocks of some worlds; in the others they are off, go wrong and are stepped.
+        // In some histories the wall clocks are synchronized. In the others they have offsets, drift and are stepped.
         var wallsAgree = dice.Hits(0.4);
         var nodes = Enumerable.Range(0, dice.Pick(2, 2, 3, 3, 3, 4, 5)).Select(i => new NodePlan(
             dice.Pick(0, 0, 0, 0, 5, 10),

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The connection of one life of one host to a server. Requests arrive in order unless a fault lets them overtake; a
-/// request that was given up may still arrive, and so may its reply.
+/// The connection from one process to a server. Requests arrive in order unless a fault reorders them. An abandoned
+/// request may still arrive, and so may its reply.
 /// </summary>
 internal sealed class Connection
 {
@@ -35,28 +35,28 @@ internal sealed class Connection
 
     public WorldMistake Mistake => _history.Mistake;
 
-    /// <summary>As the client sees it.</summary>
+    /// <summary>Whether the client considers the connection open.</summary>
     public bool IsUp { get; private set; } = true;
 
-    /// <summary>As it is.</summary>
+    /// <summary>Whether the connection is actually open.</summary>
     public bool IsConnected { get; private set; } = true;
 
-    /// <summary>Since when, in true time.</summary>
+    /// <summary>When the connection was last established, in true time.</summary>
     public long ConnectedSince { get; private set; }
 
-    /// <summary>Grows with each connection; what was sent on an earlier one is void.</summary>
+    /// <summary>Incremented on each reconnect. Messages from an earlier epoch are dropped.</summary>
     public int Epoch { get; private set; }
 
-    /// <summary>The client is told that its connection broke.</summary>
+    /// <summary>Raised when the client notices that the connection broke.</summary>
     public event Action? Broke;
 
-    /// <summary>The client is connected again.</summary>
+    /// <summary>Raised when the client has reconnected.</summary>
     public event Action? CameBack;
 
-    /// <summary>Asks the server; what it answers may never arrive, so that whoever asks has to bound its wait.</summary>
+    /// <summary>Sends a request. The response may never arrive, so the caller must apply a timeout.</summary>
     public Task<T> AskAsync<T>(string what, Func<T> atServer) => AskAsync<T>(what, answer => answer.Give(atServer()));
 
-    /// <summary>The same for what the server answers only later.</summary>
+    /// <summary>Sends a request to which the server may respond later. The caller must apply a timeout.</summary>
     public Task<T> AskAsync<T>(string what, Action<IAnswer<T>> atServer)
     {
         _history.Sent(_host.Node, what);
@@ -68,7 +68,7 @@ internal sealed class Connection
         return call.Answer;
     }
 
-    /// <summary>Tells the client something that it did not ask for.</summary>
+    /// <summary>Pushes a notification from the server to the client.</summary>
     public void Tell(Action news)
     {
         var passage = _weather.Pass(Way.News);
@@ -77,7 +77,7 @@ internal sealed class Connection
         Carry(passage, _news, new Delivery(this, Epoch, news));
     }
 
-    /// <summary>The connection is gone; the client hears of it, and tries to connect again.</summary>
+    /// <summary>Breaks the connection. The client notices after a delay and tries to reconnect.</summary>
     public void Break()
     {
         if (!_host.IsAlive || !IsConnected)
@@ -91,7 +91,10 @@ internal sealed class Connection
             Deliver(_history.Time.Now + passage.Delay, HearBreak);
     }
 
-    /// <summary>The process has ended and its system closes the connection; in a partition the server does not hear of it.</summary>
+    /// <summary>
+    /// Closes the connection as the operating system does when a process exits. During a partition, the server does not
+    /// notice until it heals.
+    /// </summary>
     public void ProcessEnded()
     {
         if (!IsConnected)
@@ -137,7 +140,8 @@ internal sealed class Connection
 
     private void HearConnected()
     {
-        // It may have stopped while its answer was on the way: nobody would ever say that this connection is gone.
+        // The server may have stopped while the handshake was in flight, and nothing would ever report that connection
+        // as broken.
         if (!_server.IsUp)
         {
             TryConnect();
@@ -154,13 +158,13 @@ internal sealed class Connection
 
     private void Deliver(long at, Action deed) => _history.Time.At(at, new Delivery(this, -1, deed));
 
-    /// <summary>Brings a message to its end; a partition keeps it until it heals, or swallows it.</summary>
+    /// <summary>Delivers a message. A partition either buffers it until it heals or drops it.</summary>
     private void Carry(Passage passage, Order order, Occurrence message)
     {
         var at = _history.Time.Now + passage.Delay;
         if (passage.Blocked is { } partition)
         {
-            // What TCP sends again when the connection is whole.
+            // TCP retransmits the message when the partition heals.
             if (partition.Keeps || _weather.Resends)
                 partition.AtEnd += () => _history.Time.After(passage.Delay, message.Happen);
             return;
@@ -171,7 +175,7 @@ internal sealed class Connection
         _history.Time.At(at, message);
     }
 
-    /// <summary>When the last of those that keep their order arrives.</summary>
+    /// <summary>Tracks the arrival time of the last in-order message.</summary>
     private sealed class Order
     {
         public long Last { get; set; }
@@ -199,7 +203,7 @@ internal sealed class Connection
                 connection.Carry(passage, connection._requests, this);
         }
 
-        /// <summary>It has arrived at the server.</summary>
+        /// <summary>Handles the arrival of the request at the server.</summary>
         public override void Happen() => connection._server.Serve(() =>
         {
             if (!connection.IsCurrent(_epoch))
@@ -237,7 +241,7 @@ internal sealed class Connection
         }
     }
 
-    /// <summary>Something that reaches the client when its process runs.</summary>
+    /// <summary>A message that is delivered to the client as soon as its process is running.</summary>
     private sealed class Delivery(Connection connection, int epoch, Action deed) : Occurrence
     {
         public override void Happen()
@@ -249,7 +253,7 @@ internal sealed class Connection
     }
 }
 
-/// <summary>Where a server puts its answer to a request.</summary>
+/// <summary>Lets a server respond to a request or reject it.</summary>
 internal interface IAnswer<T>
 {
     void Give(T answer);

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A server with a clock of its own, which can hang, and be restarted with or without its data.</summary>
+/// <summary>A simulated server with a separate clock. It can hang, and restart with or without its data.</summary>
 internal abstract class Server(History history, double rate)
 {
     private static readonly long s_epoch = (new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) - DateTimeOffset.UnixEpoch).Ticks / 10;
@@ -12,7 +12,7 @@ internal abstract class Server(History history, double rate)
 
     public History History => history;
 
-    /// <summary>The server's clock, in ticks since its beginning.</summary>
+    /// <summary>The server's clock, in ticks since the start of the history.</summary>
     protected long Now => (long)(history.Time.Now * rate);
 
     /// <summary>The server's time, in µs since 1970.</summary>
@@ -20,13 +20,16 @@ internal abstract class Server(History history, double rate)
 
     public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch.AddMilliseconds(Microseconds / 1000);
 
-    /// <summary>For how much true time a silent holder of the term keeps the seat; null when it does not hold it, or it has no lease.</summary>
+    /// <summary>
+    /// Returns how long the term's lease lasts without a renewal, in true time. Returns null if the term does not hold
+    /// the lease or the server does not expire leases.
+    /// </summary>
     public virtual long? LeaseLeft(Term term) => null;
 
-    /// <summary>How long that is in true time.</summary>
+    /// <summary>Converts a duration on the server's clock to true time.</summary>
     protected long InTrueTime(long ticks) => (long)(ticks / rate);
 
-    /// <summary>Does what has arrived, as soon as the server does anything.</summary>
+    /// <summary>Executes a request. It is queued while the server hangs and dropped while the server is down.</summary>
     public void Serve(Action request)
     {
         if (!IsUp)
@@ -37,7 +40,7 @@ internal abstract class Server(History history, double rate)
             request();
     }
 
-    /// <summary>Stands still: what arrives is done afterwards.</summary>
+    /// <summary>Freezes the server. Requests that arrive in the meantime are executed afterwards.</summary>
     public void Hang(long ticks)
     {
         _hangsUntil = Math.Max(_hangsUntil, history.Time.Now + ticks);
@@ -62,26 +65,29 @@ internal abstract class Server(History history, double rate)
         Started();
     }
 
-    /// <summary>All data is gone, and nobody's connection breaks.</summary>
+    /// <summary>Deletes all data without breaking any connection.</summary>
     public abstract void Wipe();
 
-    /// <summary>An administrator ends the session of whoever holds the seat; false where nobody does, or there are no sessions.</summary>
+    /// <summary>
+    /// Terminates the lease holder's session, as an administrator would. Returns false if there is no session to
+    /// terminate.
+    /// </summary>
     public virtual bool EndHoldersSession() => false;
 
-    /// <summary>Where elections share sessions: the statements of one of them are slow for so long.</summary>
+    /// <summary>Slows down the statements of one shared session for the given duration.</summary>
     public virtual void SlowSession(long ticks)
     {
     }
 
-    /// <summary>Somebody keeps the row of an election locked; nobody's when null.</summary>
+    /// <summary>Locks the row of an election as another client would, or unlocks it if the name is null.</summary>
     public virtual void LockRow(string? election)
     {
     }
 
-    /// <summary>A connection is gone, as the server sees it.</summary>
+    /// <summary>Called when the server notices that a connection has closed.</summary>
     public abstract void Disconnected(Connection connection);
 
-    /// <summary>A store client for one life of one host.</summary>
+    /// <summary>Creates the store client for one process.</summary>
     public abstract IElectionStore NewClient(Connection connection);
 
     protected abstract void Stopped(bool losesData);
@@ -90,6 +96,8 @@ internal abstract class Server(History history, double rate)
     {
     }
 
-    /// <summary>Does something at an instant of the server's own clock, unless the server hangs then.</summary>
+    /// <summary>
+    /// Schedules an action by the server's clock. If the server hangs at that time, the action is deferred.
+    /// </summary>
     protected void AtServerTime(long at, Action deed) => history.Time.At((long)(at / rate) + 1, () => Serve(deed));
 }

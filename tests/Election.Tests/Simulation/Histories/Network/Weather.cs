@@ -1,19 +1,25 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>What becomes of the messages on one connection now: the faults that act on it, and how long a message takes.</summary>
-/// <param name="dice">Chance.</param>
-/// <param name="usualDelay">About how long a message takes where nothing fails, in ticks.</param>
-/// <param name="resends">What is lost is sent again and late, rather than never heard of: one connection that keeps its order.</param>
+/// <summary>The current network conditions of one connection: its latency and its active faults.</summary>
+/// <param name="dice">The source of randomness.</param>
+/// <param name="usualDelay">The approximate latency without faults, in ticks.</param>
+/// <param name="resends">
+/// Whether lost messages are retransmitted late instead of dropped, as on a single ordered connection.
+/// </param>
 internal sealed class Weather(Dice dice, long usualDelay, bool resends)
 {
     private readonly List<Fault> _acting = [];
 
-    /// <summary>Nothing is lost for good but with its connection.</summary>
+    /// <summary>
+    /// Whether lost messages are retransmitted, so that a message is only lost together with its connection.
+    /// </summary>
     public bool Resends => resends;
 
     public bool IsFair => _acting.Count == 0;
 
-    /// <summary>When the last fault on the connection ended; the world's beginning when there was none.</summary>
+    /// <summary>
+    /// When the last fault on the connection ended, or <see cref="long.MinValue"/> if there was none.
+    /// </summary>
     public long FairSince { get; private set; } = long.MinValue;
 
     public void Begin(Fault fault) => _acting.Add(fault);
@@ -51,7 +57,7 @@ internal sealed class Weather(Dice dice, long usualDelay, bool resends)
     };
 }
 
-/// <summary>Which way a message goes.</summary>
+/// <summary>The kind of a message, which determines its direction.</summary>
 internal enum Way
 {
     Request,
@@ -59,10 +65,10 @@ internal enum Way
     News,
 }
 
-/// <summary>How one message fares.</summary>
-/// <param name="Delay">Its time on the way, in ticks.</param>
-/// <param name="Overtakes">It keeps no order with those before it.</param>
-/// <param name="Lost">It never arrives, and nobody is told.</param>
-/// <param name="Fails">It never arrives, and who waits for it is told so at once.</param>
-/// <param name="Blocked">A partition stands in its way.</param>
+/// <summary>What the network does to one message.</summary>
+/// <param name="Delay">The latency, in ticks.</param>
+/// <param name="Overtakes">Whether the message may overtake earlier ones.</param>
+/// <param name="Lost">Whether the message is dropped silently.</param>
+/// <param name="Fails">Whether the message is dropped and the waiting caller receives an error immediately.</param>
+/// <param name="Blocked">The partition that blocks the message, if any.</param>
 internal readonly record struct Passage(long Delay, bool Overtakes = false, bool Lost = false, bool Fails = false, Fault? Blocked = null);

@@ -1,12 +1,14 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A resource of the users', beside the store: it takes no write of an older term after one of a newer.</summary>
+/// <summary>
+/// A fenced application resource outside the store. It rejects writes from a term older than the newest it has seen.
+/// </summary>
 internal sealed class FencedRegister(History history) : Server(history, 1)
 {
     private long _token;
     private CandidateId _holder;
 
-    /// <summary>What was taken, for the checkers.</summary>
+    /// <summary>Raised for each accepted write, for the checkers.</summary>
     public event Action<Term, string>? Took;
 
     public bool Write(Term term, string what)
@@ -30,7 +32,7 @@ internal sealed class FencedRegister(History history) : Server(history, 1)
     {
     }
 
-    public override IElectionStore NewClient(Connection connection) => throw new NotSupportedException("It holds no elections.");
+    public override IElectionStore NewClient(Connection connection) => throw new NotSupportedException("The register is not an election store.");
 
     protected override void Stopped(bool losesData)
     {

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>What leaders wrote down, behind a fence of token and holder. Part of the server's data.</summary>
+/// <summary>The simulated server's ledger. Writes are fenced by token and holder.</summary>
 internal sealed class Ledger(History history)
 {
     private readonly Dictionary<string, string> _values = [];
@@ -21,7 +21,7 @@ internal sealed class Ledger(History history)
         return true;
     }
 
-    /// <summary>The mere grant ends the writes of the terms before it, where the store does so.</summary>
+    /// <summary>Advances the fence to the given term. Returns false if the term is stale.</summary>
     public bool Pass(long token, string holder)
     {
         if (token < Token || (token == Token && holder != Holder))

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The members that a server knows of. Part of its data.</summary>
+/// <summary>The simulated server's membership table.</summary>
 internal sealed class MemberRows
 {
     private readonly List<Member> _rows = [];
@@ -11,7 +11,7 @@ internal sealed class MemberRows
         var joined = before < 0 ? now : _rows[before].Joined;
         if (before >= 0)
             _rows.RemoveAt(before);
-        // Those whose process died are taken off after a while; here at once when they are many.
+        // Remove members whose process has died, identified by five minutes without a heartbeat.
         _rows.RemoveAll(m => now - m.LastHeartbeat > TimeSpan.FromMinutes(5));
         _rows.Add(self with { Joined = joined, LastHeartbeat = now });
         return List();

@@ -1,6 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>What all clients of simulated stores have in common: bounded requests, members and ledger.</summary>
+/// <summary>
+/// The base class of simulated store clients. It provides requests with timeouts, membership and the ledger.
+/// </summary>
 internal abstract class StoreClient(Connection connection, Func<MemberRows> members, Func<Ledger> ledger, Func<DateTimeOffset> serverTime) : IElectionStore
 {
     protected static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
@@ -29,7 +31,7 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
         await AskAsync("leave", () => members().Remove(id), LongestWait, cancellationToken);
 
     public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
-        throw new NotSupportedException("No history removes members.");
+        throw new NotSupportedException("The simulation never removes members.");
 
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
         await AskAsync("read", () => ledger().Read(prefix), LongestWait, cancellationToken);
@@ -38,19 +40,24 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
         await AskAsync("write", () => ledger().Write(term, key, value), LongestWait, cancellationToken);
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
-        throw new NotSupportedException("No history appends to a log.");
+        throw new NotSupportedException("The simulation never appends to a log.");
 
     public ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        throw new NotSupportedException("No history reads a log.");
+        throw new NotSupportedException("The simulation never reads a log.");
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Asks, and waits no longer than <paramref name="bound"/>; <paramref name="late"/> is given what comes afterwards.</summary>
+    /// <summary>
+    /// Sends a request and waits at most <paramref name="bound"/>. A response that arrives later is passed to
+    /// <paramref name="late"/>.
+    /// </summary>
     protected Task<T> AskAsync<T>(
         string what, Func<T> atServer, TimeSpan bound, CancellationToken cancellationToken, Action<T>? late = null) =>
         AskAsync<T>(what, answer => answer.Give(atServer()), bound, cancellationToken, late);
 
-    /// <summary>The same for what the server answers only later.</summary>
+    /// <summary>
+    /// Sends a request to which the server may respond later, and waits at most <paramref name="bound"/>.
+    /// </summary>
     protected async Task<T> AskAsync<T>(
         string what, Action<IAnswer<T>> atServer, TimeSpan bound, CancellationToken cancellationToken, Action<T>? late = null)
     {
@@ -62,7 +69,7 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
         }
         catch (TimeoutException)
         {
-            throw new StoreUnavailableException($"{what} was not answered within {bound.TotalMilliseconds} ms");
+            throw new StoreUnavailableException($"{what} timed out after {bound.TotalMilliseconds} ms");
         }
         finally
         {
@@ -80,11 +87,11 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
         }
         catch (StoreUnavailableException)
         {
-            // Nobody waits for it any more.
+            // The caller is no longer waiting.
         }
         catch (StaleTermException)
         {
-            // As above: the write was refused.
+            // The write was rejected, and the caller is no longer waiting.
         }
     }
 }

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Chance from one seed: the same on every machine and every version of .NET, and quick to make, because each host and
-/// each connection has its own, so that dropping one fault changes little of what the others draw.
+/// A seeded random generator (SplitMix64) that yields the same sequence on every machine and .NET version. It is cheap
+/// to create, so each host and connection has its own, and removing one fault barely changes what the others draw.
 /// </summary>
 internal sealed class Dice : Random
 {
@@ -12,7 +12,7 @@ internal sealed class Dice : Random
     public Dice(ulong seed)
         : base(0) => _seed = _state = seed;
 
-    /// <summary>Dice of their own for a part of the world.</summary>
+    /// <summary>Derives an independent generator for one component of the simulation.</summary>
     public Dice For(ulong part) => new(Mix(_seed ^ Mix(part + 0x9E3779B97F4A7C15)));
 
     public ulong NextBits()

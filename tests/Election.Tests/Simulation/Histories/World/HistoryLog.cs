@@ -3,7 +3,8 @@ using System.Globalization;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// What happened: the last of it for people, and a number over all of it, by which two runs of one seed are compared.
+/// The event log of a history. It keeps the latest entries for display, and a hash of all entries to compare two runs
+/// of a seed.
 /// </summary>
 internal sealed class HistoryLog(TrueTime time)
 {
@@ -12,15 +13,15 @@ internal sealed class HistoryLog(TrueTime time)
     private readonly Entry[] _last = new Entry[Kept];
     private long _count;
 
-    /// <summary>Over every entry so far, in order.</summary>
+    /// <summary>An order-dependent hash of all entries so far.</summary>
     public ulong Hash { get; private set; } = 14695981039346656037;
 
-    /// <summary>Something ran on a host: counted, not told.</summary>
+    /// <summary>Adds a step of a host to the hash without logging it.</summary>
     public void Ran(int node) => Mix((ulong)time.Now * 31 + (ulong)node);
 
-    public void Sent(int node, string what) => Add(new Entry(time.Now, node, "asks", what));
+    public void Sent(int node, string what) => Add(new Entry(time.Now, node, "sends", what));
 
-    public void Served(int node, string what) => Add(new Entry(time.Now, node, "is served", what));
+    public void Served(int node, string what) => Add(new Entry(time.Now, node, "is served:", what));
 
     public void Note(string what) => Add(new Entry(time.Now, -1, string.Empty, what));
 

@@ -3,8 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// One life of one process: its clocks, and what is ready to run on it. It runs nothing while it is paused or
-/// suspended, and nothing ever again once it has crashed.
+/// One simulated process, with its clocks and its run queue. It runs nothing while it is paused or suspended, or after
+/// it has crashed.
 /// </summary>
 internal sealed class Host : SynchronizationContext, ISimulatedContext
 {
@@ -42,12 +42,12 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
 
     public bool Runs => IsAlive && !IsPaused;
 
-    /// <summary>Since when it runs without a pause, in true time.</summary>
+    /// <summary>When the process last resumed from a pause, in true time.</summary>
     public long RunsSince { get; private set; }
 
     public bool HasReady => Runs && _head < _ready.Count;
 
-    /// <summary>True time that the host slept so far.</summary>
+    /// <summary>The total true time for which the host has been suspended.</summary>
     public long SuspendedFor => _suspendedAt < 0 ? _suspendedFor : _suspendedFor + _history.Time.Now - _suspendedAt;
 
     public override void Post(SendOrPostCallback d, object? state)
@@ -58,11 +58,11 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
             _ready.Add(new Ready(d, state));
     }
 
-    public override void Send(SendOrPostCallback d, object? state) => throw new NotSupportedException("Nothing may block.");
+    public override void Send(SendOrPostCallback d, object? state) => throw new NotSupportedException("Blocking calls are not allowed in the simulation.");
 
     public override SynchronizationContext CreateCopy() => this;
 
-    /// <summary>Runs one thing that is ready.</summary>
+    /// <summary>Runs one item from the run queue.</summary>
     public void RunNext()
     {
         if (_shuffled && _ready.Count - _head > 1)
@@ -95,7 +95,10 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
         deed();
     }
 
-    /// <summary>Keeps what cannot happen now until the host goes on; true as well when it never will.</summary>
+    /// <summary>
+    /// Defers an event until the host resumes, or drops it if the host has crashed. Returns false if the host is
+    /// running.
+    /// </summary>
     public bool Defer(Occurrence occurrence)
     {
         if (Runs)
@@ -105,10 +108,12 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
         return true;
     }
 
-    /// <summary>The process stands still (a collection of garbage, SIGSTOP); its clocks and timers go on.</summary>
+    /// <summary>
+    /// Pauses the process, as garbage collection or SIGSTOP would. Its clocks and timers keep running.
+    /// </summary>
     public void Pause(long ticks) => StopUntil(_history.Time.Now + ticks);
 
-    /// <summary>The host sleeps: its timers stand still as well, its boot clock does not.</summary>
+    /// <summary>Suspends the machine. Its timers stop, but its boot clock keeps running.</summary>
     public void Suspend(long ticks)
     {
         if (_suspendedAt < 0)

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The clocks of one host. The boot clock has a rate and an origin of its own and goes on whatever happens to the host;
-/// the wall clock can be stepped; timers do not fire in a pause (they are late) and stand still in a suspend.
+/// The clocks of one host. The boot clock has its own rate and origin and never stops. The wall clock can be stepped.
+/// Timers fire late after a pause and do not advance during a suspend.
 /// </summary>
 internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan plan) : TimeProvider
 {
@@ -11,7 +11,7 @@ internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan pl
     private long _readAt = -1;
     private long _read;
 
-    /// <summary>How far the wall clock is off.</summary>
+    /// <summary>The offset of the wall clock from true time.</summary>
     public TimeSpan WallOffset { get; set; }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
@@ -37,10 +37,12 @@ internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan pl
         return timer;
     }
 
-    /// <summary>A duration of this clock in true time.</summary>
+    /// <summary>Converts a duration on this clock to true time.</summary>
     public long InTrueTime(long ticks) => (long)(ticks / node.Rate);
 
-    /// <summary>The system's timers cut a duration to whole milliseconds, and are a little late.</summary>
+    /// <summary>
+    /// Schedules a timer as the operating system does: truncated to whole milliseconds, and slightly late.
+    /// </summary>
     private void Arm(NodeTimer timer, TimeSpan dueTime)
     {
         var whole = dueTime.Ticks - dueTime.Ticks % TimeSpan.TicksPerMillisecond;
@@ -58,7 +60,7 @@ internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan pl
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
             if (period > TimeSpan.Zero)
-                throw new NotSupportedException("Nothing in the core uses a timer with a period.");
+                throw new NotSupportedException("Periodic timers are not simulated, because the core uses none.");
             Order = 0;
             if (dueTime != Timeout.InfiniteTimeSpan)
                 clock.Arm(this, dueTime);

@@ -2,12 +2,16 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The threads of the core on the one thread of the world: each step of them is one more thing that is ready.</summary>
+/// <summary>
+/// Runs the core's dedicated threads on the simulation thread. Each of their steps is an item in the host's run queue.
+/// </summary>
 internal sealed class NodeThreads(Host host) : ElectionThreads
 {
     private readonly Queue<CancellationTokenSource> _cancelling = new();
 
-    /// <summary>Sleeps in slices, as the real thread does, because its timers stand still in a suspend.</summary>
+    /// <summary>
+    /// Sleeps in short intervals, as the real thread does, because timers do not advance during a suspend.
+    /// </summary>
     public override void WatchDeadline(IDeadline deadline, TimeSpan slice)
     {
         ITimer? timer = null;
@@ -27,7 +31,9 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
         }
     }
 
-    /// <summary>One after the other, whatever else is ready: it is one thread.</summary>
+    /// <summary>
+    /// Cancels in FIFO order even if the run queue is shuffled, because the real core cancels on a single thread.
+    /// </summary>
     public override void Cancel(CancellationTokenSource source)
     {
         _cancelling.Enqueue(source);
@@ -54,7 +60,7 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
         }
         catch (ObjectDisposedException)
         {
-            // Nobody listens any more.
+            // The source was disposed, so it has no listeners.
         }
     }
 }

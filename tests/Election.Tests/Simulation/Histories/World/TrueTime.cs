@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The time that no clock of the world shows, in ticks of 100 ns, and all that is due in it. It moves only to the next
-/// thing that is due.
+/// The global simulated time, in ticks of 100 ns, and its event queue. No node can read it. It advances only by jumping
+/// to the next event.
 /// </summary>
 internal sealed class TrueTime
 {
@@ -22,12 +22,12 @@ internal sealed class TrueTime
 
     public void After(long ticks, Action deed) => At(Now + ticks, deed);
 
-    /// <summary>Moves to the next thing that is due; null when there is none.</summary>
+    /// <summary>Advances to the next event and returns it, or returns null if there is none.</summary>
     public Occurrence? Next()
     {
         while (_due.TryDequeue(out var next, out var at))
         {
-            // It was put off or called off meanwhile.
+            // The event has been rescheduled or canceled.
             if (next.Order != at.Order)
                 continue;
             Now = at.Due;
@@ -44,12 +44,12 @@ internal sealed class TrueTime
     }
 }
 
-/// <summary>Something that is due at an instant of true time.</summary>
+/// <summary>An event that is scheduled at an instant of true time.</summary>
 internal abstract class Occurrence
 {
     public long Due { get; set; }
 
-    /// <summary>Its place among what is due at one instant; 0 when it is called off.</summary>
+    /// <summary>The sequence number that orders events at the same instant, or 0 if the event is canceled.</summary>
     public long Order { get; set; }
 
     public abstract void Happen();

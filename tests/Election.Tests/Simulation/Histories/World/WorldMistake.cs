@@ -1,16 +1,16 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Mistakes that can be built into the world, to show that the checkers notice them.</summary>
+/// <summary>Defects that can be enabled in the simulated environment to verify that the checkers detect them.</summary>
 internal enum WorldMistake
 {
     None,
 
-    /// <summary>The boot clock of a host stands still while it sleeps.</summary>
+    /// <summary>The boot clock of a host stops while the host is suspended.</summary>
     ClockStandsStillInASuspend,
 
-    /// <summary>The fenced resource compares no token.</summary>
+    /// <summary>The fenced resource does not check tokens.</summary>
     RegisterComparesNoToken,
 
-    /// <summary>A reply is taken for the answer of whichever request waits.</summary>
+    /// <summary>A reply is matched to whichever request is waiting, not to the one that caused it.</summary>
     ReplyOfAnEarlierRequest,
 }

@@ -4,7 +4,7 @@ using Mvccpb;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The keys of a simulated etcd with their revisions, and the steps that the store asks for.</summary>
+/// <summary>The keys and revisions of a simulated etcd, with the transactions that the store uses.</summary>
 internal sealed class EtcdData
 {
     private readonly SortedDictionary<string, KeyValue> _keys = new(StringComparer.Ordinal);
@@ -16,9 +16,9 @@ internal sealed class EtcdData
 
     public KeyValue? Find(string key) => _keys.GetValueOrDefault(key);
 
-    /// <summary>Does a step as a whole, in one revision.</summary>
-    /// <param name="step">What is done.</param>
-    /// <param name="changed">What it changed.</param>
+    /// <summary>Executes a transaction atomically, in one revision.</summary>
+    /// <param name="step">The transaction.</param>
+    /// <param name="changed">The resulting change events.</param>
     public TxnResponse Do(TxnRequest step, out IReadOnlyList<Event> changed)
     {
         var before = _log.Count;
@@ -27,7 +27,7 @@ internal sealed class EtcdData
         return answer;
     }
 
-    /// <summary>Deletes all keys of a lease, or of all.</summary>
+    /// <summary>Deletes the keys attached to a lease, or all keys if the lease is null.</summary>
     public IReadOnlyList<Event> DeleteAll(long? lease)
     {
         var before = _log.Count;
@@ -47,7 +47,7 @@ internal sealed class EtcdData
     {
         var holds = step.Compare.All(Holds);
         var answer = new TxnResponse { Succeeded = holds };
-        // What is read in a step is what was there or was written before it in that step.
+        // Reads in a transaction see the earlier writes of that transaction.
         foreach (var operation in holds ? step.Success : step.Failure)
             answer.Responses.Add(Do(operation));
         return answer;

@@ -6,8 +6,8 @@ using Mvccpb;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// An etcd that knows what the store uses, and nothing of elections. A restart gives every lease its whole time again; a server that comes back
-/// empty begins its revisions anew.
+/// A simulated etcd that implements the operations the store uses and has no election logic. A restart resets every
+/// lease to its full TTL, and a restart without data also resets the revision.
 /// </summary>
 internal sealed class SimulatedEtcd(History history, double rate) : Server(history, rate)
 {
@@ -26,7 +26,7 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     public override IElectionStore NewClient(Connection connection) =>
         new EtcdStore(EtcdOptions.Parse("http://simulated"), connection.Host.Clock, _ => new SimulatedEtcdConnection(this, connection));
 
-    /// <summary>All keys are deleted: whoever watches its own hears of it. The leases live on.</summary>
+    /// <summary>Deletes all keys and notifies their watchers. The leases remain.</summary>
     public override void Wipe()
     {
         History.StoreBrokeItsWord("all keys deleted", losesTerm: true);
@@ -36,17 +36,17 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
 
     public override void Disconnected(Connection connection) => _watches.RemoveAll(w => w.Connection == connection);
 
-    /// <summary>What a request is called in the log of a history, and by the checkers.</summary>
+    /// <summary>Returns the name of a request for the history log and the checkers.</summary>
     public static string NameOf(object request) => request switch
     {
         LeaseGrantRequest => "grant a lease",
-        // Who leads looks at its key alone.
+        // A renewal is the only transaction that reads just the leader's own key.
         TxnRequest { Compare.Count: 0, Success: [{ RequestRange: { RangeEnd.IsEmpty: true } look }] } when look.Key.ToStringUtf8().StartsWith(EtcdKeys.Line(History.Election), StringComparison.Ordinal) => "renew",
-        TxnRequest => "step",
+        TxnRequest => "transaction",
         _ => request.GetType().Name,
     };
 
-    /// <exception cref="RpcException">It is refused.</exception>
+    /// <exception cref="RpcException">The server rejects the request.</exception>
     public object Do(object request) => request switch
     {
         TxnRequest step => Do(step),
@@ -54,10 +54,10 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
         LeaseKeepAliveRequest kept => new LeaseKeepAliveResponse { Header = Head(), ID = kept.ID, TTL = Keep(kept.ID) },
         LeaseTimeToLiveRequest asked => new LeaseTimeToLiveResponse { TTL = _leases.TryGetValue(asked.ID, out var lease) ? Math.Max(0, (lease.EndsAt - Now) / TimeSpan.TicksPerSecond) : -1 },
         LeaseRevokeRequest ended => Revoke(ended.ID) ? new LeaseRevokeResponse() : throw new RpcException(new Status(StatusCode.NotFound, "no such lease")),
-        _ => throw new NotSupportedException($"The store asks for no {request.GetType().Name}."),
+        _ => throw new NotSupportedException($"The simulated etcd does not implement {request.GetType().Name}."),
     };
 
-    /// <summary>Tells all changes of the keys from a revision on; 0 means from now on.</summary>
+    /// <summary>Starts a watch at its start revision, or at the current revision if that is 0.</summary>
     public WatchResponse Watch(EtcdWatch watch)
     {
         _watches.Add(watch);
@@ -80,7 +80,9 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
         History.Forgot();
     }
 
-    /// <summary>A new leader of the cluster does not know how much of a lease is over.</summary>
+    /// <summary>
+    /// Resets all leases to their full TTL, because a new etcd leader does not know how much of it has elapsed.
+    /// </summary>
     protected override void Started()
     {
         _leaders++;
@@ -145,7 +147,7 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
         return _leaseIds;
     }
 
-    /// <summary>For how many seconds; 0 where there is no such lease any more.</summary>
+    /// <summary>Renews a lease. Returns its TTL in seconds, or 0 if it no longer exists.</summary>
     private long Keep(long id)
     {
         if (!_leases.TryGetValue(id, out var lease))
@@ -162,7 +164,9 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
         return true;
     }
 
-    /// <summary>Leases that are over are looked for twice a second.</summary>
+    /// <summary>
+    /// Schedules the expiry of a lease. etcd checks for expired leases twice a second, so it may be late.
+    /// </summary>
     private void EndInTime(long id)
     {
         if (!_leases.TryGetValue(id, out var lease))

@@ -5,7 +5,7 @@ using Mvccpb;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>What the store sees of gRPC, over a simulated connection.</summary>
+/// <summary>Implements the gRPC calls of the etcd store over a simulated connection.</summary>
 internal sealed class SimulatedEtcdConnection : EtcdConnection
 {
     private readonly SimulatedEtcd _server;
@@ -43,7 +43,7 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         _calls.EndWatches();
     }
 
-    /// <summary>The connection is gone, which is no refusal.</summary>
+    /// <summary>Creates the exception for a broken connection, as opposed to a rejection by the server.</summary>
     private static RpcException Broken(Exception? exception = null) =>
         new(new Status(StatusCode.Unavailable, "the connection broke", exception ?? new IOException()));
 
@@ -68,7 +68,7 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         }
 
         public override TResponse BlockingUnaryCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
-            throw new NotSupportedException("Nothing may block.");
+            throw new NotSupportedException("Blocking calls are not allowed in the simulation.");
 
         public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
             throw new NotSupportedException("etcd has no such call.");
@@ -94,7 +94,7 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
             }
             catch (StoreUnavailableException lost)
             {
-                // Where there is no connection gRPC still tries to open one.
+                // gRPC tries to connect even if there is no connection, so it never fails synchronously.
                 await Task.Yield();
                 throw Broken(lost);
             }
@@ -114,7 +114,7 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         }
     }
 
-    /// <summary>A keep-alive: a stream of which the store uses one question and its answer.</summary>
+    /// <summary>A keep-alive stream. The store uses it for a single request and response.</summary>
     private sealed class Exchange(Calls calls) : IClientStreamWriter<LeaseKeepAliveRequest>, IAsyncStreamReader<LeaseKeepAliveResponse>
     {
         private LeaseKeepAliveRequest? _request;
@@ -143,7 +143,7 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
     }
 }
 
-/// <summary>A watch of some keys, on both sides of the connection.</summary>
+/// <summary>A watch on a key range. One object represents both the client side and the server side.</summary>
 internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<WatchResponse>> begin) : IClientStreamWriter<WatchRequest>, IAsyncStreamReader<WatchResponse>
 {
     private readonly Queue<WatchResponse> _told = new();

@@ -2,7 +2,10 @@ using AspireElection.Stores.Files;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The file store of one process: its seat is the real one, <see cref="FileSeat"/>; each step in the folder takes its time.</summary>
+/// <summary>
+/// The file store of one process. It runs the real <see cref="FileSeat"/>, and each file operation is a simulated
+/// request with latency.
+/// </summary>
 internal sealed class FolderClient : StoreClient, ISeatFolder
 {
     private readonly FolderServer _server;
@@ -39,29 +42,30 @@ internal sealed class FolderClient : StoreClient, ISeatFolder
 
     public ValueTask<IReadOnlyList<string>> NamesAsync(string extension) => DoAsync("list", () => _server.Names(extension));
 
-    public ValueTask<bool> ExistsAsync(string name) => DoAsync("look for a file", () => _server.Find(name) is not null);
+    public ValueTask<bool> ExistsAsync(string name) => DoAsync("check for a file", () => _server.Find(name) is not null);
 
     public ValueTask<string?> ReadAsync(string name) => DoAsync("read", () => _server.Find(name)?.Text);
 
     public async ValueTask<ISeatFile?> CreateAsync(string name, bool locked = false)
     {
         var file = new FolderFile(this, name);
-        // Seen by others as soon as it is there: the system unlocks it with the process.
+        // Other processes see the lock as soon as the file exists. The operating system releases it when the process
+        // exits.
         if (locked)
             _locked.Add(file);
         try
         {
-            return await DoAsync(locked ? "enter the line" : "create the term", () => _server.Create(file)) ? file : null;
+            return await DoAsync(locked ? "enter the queue" : "create the term", () => _server.Create(file)) ? file : null;
         }
         catch (StoreUnavailableException)
         {
-            // An opening that failed may leave a file, but no lock on it.
+            // A failed open may leave the file behind, but not its lock.
             _locked.Remove(file);
             throw;
         }
     }
 
-    public ValueTask<bool> IsLockedAsync(string name) => DoAsync("look for a lock", () => _server.Find(name) is { } file && file.Owner._locked.Contains(file));
+    public ValueTask<bool> IsLockedAsync(string name) => DoAsync("check for a lock", () => _server.Find(name) is { } file && file.Owner._locked.Contains(file));
 
     public async ValueTask ReplaceAsync(string name, string text) => await DoAsync("write the term", () => _server.Replace(new FolderFile(this, name) { Text = text }));
 
@@ -91,18 +95,18 @@ internal sealed class FolderClient : StoreClient, ISeatFolder
             _ = LeaveLineAsync(file);
     }
 
-    /// <summary>A step of the file system has no bound.</summary>
+    /// <summary>Executes a file operation. File operations have no timeout.</summary>
     private async ValueTask<T> DoAsync<T>(string what, Func<T> step) => await AskAsync(what, step, Timeout.InfiniteTimeSpan, CancellationToken.None);
 
     private async Task LeaveLineAsync(FolderFile file)
     {
         try
         {
-            await DoAsync("leave the line", () => _server.Find(file.Name) == file && _server.Delete(file.Name));
+            await DoAsync("leave the queue", () => _server.Find(file.Name) == file && _server.Delete(file.Name));
         }
         catch (StoreUnavailableException)
         {
-            // Nobody waits for whom it does not keep locked.
+            // The file is no longer locked, so other candidates ignore it.
         }
     }
 
@@ -112,7 +116,7 @@ internal sealed class FolderClient : StoreClient, ISeatFolder
     }
 }
 
-/// <summary>A file, whatever its name means by now.</summary>
+/// <summary>A handle to a file, which stays valid even if its name is deleted or refers to another file.</summary>
 internal sealed class FolderFile(FolderClient owner, string name) : ISeatFile
 {
     public FolderClient Owner => owner;

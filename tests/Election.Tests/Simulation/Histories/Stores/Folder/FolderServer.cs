@@ -3,7 +3,8 @@ using AspireElection.Stores.Files;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// A folder of files. It decides nothing: each step of its users is one operation, and anything may happen between two of them.
+/// A simulated folder without election logic. Each file operation is a separate request, so other operations and faults
+/// can interleave between any two.
 /// </summary>
 internal sealed class FolderServer(History history, double rate) : Server(history, rate)
 {
@@ -32,7 +33,7 @@ internal sealed class FolderServer(History history, double rate) : Server(histor
 
     public override void Disconnected(Connection connection)
     {
-        // The system unlocks the files of a process that ended.
+        // The operating system unlocks the files of a process that has exited.
         foreach (var file in _files.Values.Where(f => f.Owner.Owner == connection && f.Name.EndsWith(WaitingLine.Extension, StringComparison.Ordinal)).ToArray())
             Delete(file.Name);
         if (!connection.Host.IsAlive)

@@ -4,7 +4,9 @@ using StackExchange.Redis;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The client library as the store sees it, over a simulated connection: requests, subscriptions, and its end.</summary>
+/// <summary>
+/// A fake of StackExchange.Redis over a simulated connection, with requests, subscriptions and connection events.
+/// </summary>
 internal sealed class RedisClient
 {
     private static readonly RedisScript[] s_scripts =
@@ -12,7 +14,7 @@ internal sealed class RedisClient
         RedisScript.Acquire, RedisScript.Renew, RedisScript.Release, RedisScript.Withdraw, RedisScript.Look, RedisScript.Heartbeat, RedisScript.Leave, RedisScript.Write,
     ];
 
-    private static readonly string[] s_names = ["acquire", "renew", "release", "withdraw", "look", "heartbeat", "leave", "write"];
+    private static readonly string[] s_names = ["acquire", "renew", "release", "withdraw", "poll", "heartbeat", "leave", "write"];
 
     private readonly SimulatedRedis _server;
     private readonly IDatabase _database;
@@ -31,7 +33,7 @@ internal sealed class RedisClient
         connection.Broke += () => _failed?.Invoke(this, null!);
         connection.CameBack += () =>
         {
-            // The client library subscribes again by itself.
+            // StackExchange.Redis resubscribes automatically.
             foreach (var name in Subscriptions.Wanted)
                 _ = ForgetAboutAsync(connection.AskAsync("subscribe", Subscriptions.Listen(name)));
             _restored?.Invoke(this, null!);
@@ -122,7 +124,9 @@ internal sealed class RedisClient
         }
     }
 
-    /// <summary>Whichever answer comes first is taken for that of the newest request.</summary>
+    /// <summary>
+    /// Implements the mutant that treats the first reply to arrive as the reply to the latest renewal.
+    /// </summary>
     private async Task<RedisResult> AnyRenewalAsync(Task<RedisResult> answer)
     {
         var newest = _renewal = new TaskCompletionSource<RedisResult>();
@@ -151,7 +155,7 @@ internal sealed class RedisClient
         }
         catch (StoreUnavailableException)
         {
-            // A subscription ends with its connection, and the next one subscribes again.
+            // The subscription ended with its connection, and the next connection subscribes again.
         }
     }
 
@@ -162,7 +166,10 @@ internal sealed class RedisClient
         _ => RedisResult.Create((RedisValue)(string?)answer),
     };
 
-    /// <summary>An interface of the client library, of which the store uses little: a method is answered by its name.</summary>
+    /// <summary>
+    /// Implements a large client interface by dispatching on the method name, because the store uses few of its
+    /// members.
+    /// </summary>
     internal class Answered : DispatchProxy
     {
         private Func<string, object?[], object?> _answer = null!;

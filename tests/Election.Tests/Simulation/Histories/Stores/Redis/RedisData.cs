@@ -4,16 +4,18 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>The keys of a simulated Redis, and the commands that the store's scripts use.</summary>
 /// <param name="microseconds">The server's clock.</param>
-/// <param name="publish">Sends a message, and answers with how many heard it.</param>
+/// <param name="publish">Publishes a message and returns the number of subscribers that received it.</param>
 internal sealed class RedisData(Func<long> microseconds, Func<string, string, long> publish)
 {
     private readonly Dictionary<string, object> _values = [];
     private readonly Dictionary<string, long> _ends = [];
 
-    /// <summary>When the key ends, in ms by the server's clock; null when it is not there.</summary>
+    /// <summary>
+    /// Returns when the key expires, in milliseconds on the server's clock, or null if it does not exist.
+    /// </summary>
     public long? EndOf(string key) => Find<string>(key) is null ? null : _ends.GetValueOrDefault(key, long.MaxValue);
 
-    /// <returns>A text, a whole number, a list of answers, or null, as the server's own scripts are answered.</returns>
+    /// <returns>A string, an integer, an array of results or null, as <c>redis.call</c> returns them.</returns>
     public object? Do(string command, string[] with) => command switch
     {
         "TIME" => new object[] { Text(microseconds() / 1_000_000), Text(microseconds() % 1_000_000) },
@@ -36,7 +38,7 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
         "ZCARD" => (long)Ranks(with[0]).Count,
         "ZRANK" => Array.IndexOf(Ranked(with[0]), with[1]) is >= 0 and var rank ? (long)rank : null,
         "ZRANGE" => Ranked(with[0])[(int)Whole(with[1])..(int)Math.Min(Whole(with[2]) + 1, Ranks(with[0]).Count)],
-        _ => throw new NotSupportedException($"No script of the store asks for {command}."),
+        _ => throw new NotSupportedException($"The simulated Redis does not implement {command}."),
     };
 
     private long Milliseconds => microseconds() / 1000;

@@ -3,10 +3,13 @@ using KeraLua;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Runs the store's own scripts, each compiled once for a thread: their rules are written nowhere else.</summary>
+/// <summary>
+/// Runs the store's real Lua scripts, so that the simulation does not duplicate their logic. Each script is compiled
+/// once per thread.
+/// </summary>
 internal sealed class ScriptRunner
 {
-    // Lua is given its address: it must not be collected, nor throw.
+    // Lua holds a native pointer to this delegate, so it must not be garbage collected and must not throw.
     private static readonly LuaFunction s_call = static state => Call(Lua.FromIntPtr(state));
 
     [ThreadStatic]
@@ -19,7 +22,7 @@ internal sealed class ScriptRunner
 
     private ScriptRunner()
     {
-        // Redis has an older Lua.
+        // Emulate Lua 5.1, which Redis embeds.
         _lua.DoString("unpack = table.unpack _VERSION = 'Lua 5.1'");
         _lua.NewTable();
         foreach (var name in (string[])["call", "pcall"])
@@ -99,11 +102,13 @@ internal sealed class ScriptRunner
 
                 break;
             default:
-                throw new NotSupportedException($"No command answers with {value.GetType()}.");
+                throw new NotSupportedException($"A command result of type {value.GetType()} is not supported.");
         }
     }
 
-    /// <summary>As Redis answers its clients: whole numbers, and lists up to the first that is nothing.</summary>
+    /// <summary>
+    /// Pops a result and converts it as Redis does: numbers become integers, and arrays end at the first nil.
+    /// </summary>
     private static object? Pop(Lua lua)
     {
         object? value = null;

@@ -3,7 +3,10 @@ using AspireElection.Stores.Redis;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A Redis server that knows what the store uses, and nothing of elections: the store is the real one, and so are its scripts.</summary>
+/// <summary>
+/// A simulated Redis that implements the commands the store uses and has no election logic. The store and its scripts
+/// are the real ones.
+/// </summary>
 internal sealed class SimulatedRedis : Server
 {
     private readonly List<RedisClient> _clients = [];
@@ -38,7 +41,7 @@ internal sealed class SimulatedRedis : Server
             _clients.RemoveAll(c => c.Connection == connection);
     }
 
-    /// <summary>Runs a script, and tells the checkers what it did.</summary>
+    /// <summary>Runs a script and reports its effect to the checkers.</summary>
     public object? Run(RedisScript script, string[] keys, string[] arguments)
     {
         var answer = ScriptRunner.OfThread.Run(script.Text, _data, keys, arguments);
@@ -92,7 +95,9 @@ internal sealed class SimulatedRedis : Server
         return heard;
     }
 
-    /// <summary>The core has to bound what a store does not.</summary>
+    /// <summary>
+    /// Turns a renewal that timed out into one that never completes, so that the core must apply its own timeout.
+    /// </summary>
     private static async ValueTask<RenewAnswer> ForEverAsync(Func<ValueTask<RenewAnswer>> renew, CancellationToken cancellationToken)
     {
         try

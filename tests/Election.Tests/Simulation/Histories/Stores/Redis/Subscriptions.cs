@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// What one connection listens to. Its messages keep their order whatever delays others: a subscription that was given
-/// up cannot end the one after it.
+/// The subscriptions of one connection. Changes are versioned so that they take effect in order even if requests are
+/// delayed: a late unsubscribe cannot cancel a newer subscription.
 /// </summary>
 internal sealed class Subscriptions
 {
@@ -10,18 +10,18 @@ internal sealed class Subscriptions
     private readonly Dictionary<string, int> _heard = [];
     private readonly Dictionary<string, int> _versions = [];
 
-    /// <summary>What the client wants to hear, each name once.</summary>
+    /// <summary>The distinct channels that the client has requested.</summary>
     public IEnumerable<string> Wanted => _wanted.Keys;
 
-    /// <summary>The server sends something to this connection.</summary>
+    /// <summary>Whether the server has any subscription for this connection.</summary>
     public bool Any => _heard.Count > 0;
 
     public bool Contains(string name) => _heard.ContainsKey(name);
 
-    /// <summary>The connection is gone, and the server forgets it.</summary>
+    /// <summary>Drops the server-side subscriptions after the connection has closed.</summary>
     public void Forget() => _heard.Clear();
 
-    /// <summary>One more at the client wants to hear it; what to do at the server.</summary>
+    /// <summary>Adds a subscriber on the client and returns the action to run on the server.</summary>
     public Func<bool> Want(string name)
     {
         _wanted[name] = _wanted.GetValueOrDefault(name) + 1;
@@ -38,7 +38,10 @@ internal sealed class Subscriptions
         };
     }
 
-    /// <summary>One less wants to hear it; what to do at the server, null when others do.</summary>
+    /// <summary>
+    /// Removes a subscriber on the client. Returns the action to run on the server, or null if other subscribers
+    /// remain.
+    /// </summary>
     public Func<bool>? Drop(string name)
     {
         if (_wanted[name] > 1)

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The client's end of the session that listens.</summary>
+/// <summary>The client side of the session that listens for notifications.</summary>
 internal sealed class ListeningEnd(SessionClient client, SessionServer server) : IListeningSession
 {
     private (Action<string> Changed, Action<string> Free)? _listeners;
@@ -18,10 +18,10 @@ internal sealed class ListeningEnd(SessionClient client, SessionServer server) :
 
     public async Task<List<SeenSeat>> LookAsync(List<string> elections, CancellationToken cancellationToken)
     {
-        // The order of a hash table would not replay.
+        // Hash table order is not deterministic, so a seed would not replay.
         elections.Sort(StringComparer.Ordinal);
         var seats = await client.AskBoundedAsync<List<(TermRow? Row, bool IsHeld)>>(
-            "look", answer => answer.Give(elections.ConvertAll(server.LookAt)), RequestBound.Longest, cancellationToken);
+            "poll", answer => answer.Give(elections.ConvertAll(server.LookAt)), RequestBound.Longest, cancellationToken);
         return [.. elections.Zip(seats, (election, seat) => new SeenSeat(election, SightingOf(seat.Row, seat.IsHeld), seat.Row?.Lease))];
     }
 

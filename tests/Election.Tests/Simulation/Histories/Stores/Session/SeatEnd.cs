@@ -4,7 +4,10 @@ using Npgsql;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The client's end of a session: it says of failures what Npgsql says, and is told of the end at once while it is idle.</summary>
+/// <summary>
+/// The client side of a session that holds leases. It reports failures as Npgsql does, and notices the end of the
+/// session immediately while it is idle.
+/// </summary>
 internal sealed class SeatEnd(SessionClient client, SessionServer server, Backend backend, TimeSpan lease) : ISeatSession
 {
     private static readonly TimeSpan s_longestWait = TimeSpan.FromSeconds(10);
@@ -17,7 +20,7 @@ internal sealed class SeatEnd(SessionClient client, SessionServer server, Backen
 
     public int Pid => backend.Pid;
 
-    /// <summary>It has ended, on the server's side or because nothing more is to be expected of it.</summary>
+    /// <summary>Marks the session as closed, because the server ended it or the client abandoned it.</summary>
     public void End()
     {
         IsOpen = false;
@@ -25,18 +28,18 @@ internal sealed class SeatEnd(SessionClient client, SessionServer server, Backen
     }
 
     public Task<TakeAnswer[]> TakeAsync(IReadOnlyList<Wish> wishes) => AskAsync(
-        wishes.Any(w => w.Candidacy.Election == History.Election) ? "take the seat" : "take seats", done => server.Take(backend, wishes, done, lease));
+        wishes.Any(w => w.Candidacy.Election == History.Election) ? "acquire the lease" : "acquire side leases", done => server.Take(backend, wishes, done, lease));
 
     public async Task GiveBackAsync(IReadOnlyList<HeldSeat> seats, bool isLast) =>
-        await AskAsync("give back", done => server.GiveBack(backend, seats, isLast, done));
+        await AskAsync("release leases", done => server.GiveBack(backend, seats, isLast, done));
 
     public async Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections) =>
-        await AskAsync("tell", _ => server.Tell(backend, waiters, elections));
+        await AskAsync("notify", _ => server.Tell(backend, waiters, elections));
 
-    public Task<bool> BeatAsync(TimeSpan lease) => AskAsync("beat", done => done == 1 && server.Beat(backend, lease));
+    public Task<bool> BeatAsync(TimeSpan lease) => AskAsync("keep alive", done => done == 1 && server.Beat(backend, lease));
 
     public Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting) => AskAsync<bool>(
-        "wait for an end", s_longestWait + s_slack, answer => server.Wait(backend, holder, [.. waiting.Select(c => c.Election)], s_longestWait, answer));
+        "wait for the holder", s_longestWait + s_slack, answer => server.Wait(backend, holder, [.. waiting.Select(c => c.Election)], s_longestWait, answer));
 
     public async Task<Exception?> IdleAsync(Wake wake, long until)
     {
@@ -82,7 +85,7 @@ internal sealed class SeatEnd(SessionClient client, SessionServer server, Backen
         }
         catch (StoreUnavailableException unanswered)
         {
-            // A statement without an answer leaves no session that could be used.
+            // A session is unusable after a statement received no response.
             End();
             throw new NpgsqlException(unanswered.Message, unanswered);
         }

@@ -4,8 +4,8 @@ using Npgsql;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The store of one process: its seats and its observers are the real ones; only what they say to the server goes over the
-/// simulated connection.
+/// The PostgreSQL store of one process. The lease and observation code is real; only its statements are simulated and
+/// sent over the simulated connection.
 /// </summary>
 internal sealed class SessionClient : StoreClient, ISeatServer
 {
@@ -31,7 +31,7 @@ internal sealed class SessionClient : StoreClient, ISeatServer
 
     public Connection Owner => Connection;
 
-    /// <summary>As the server knows it: a listening session is open.</summary>
+    /// <summary>Whether the server has an open listening session for this client.</summary>
     public bool Listens { get; set; }
 
     public ListeningEnd? Listening { get; private set; }
@@ -58,12 +58,13 @@ internal sealed class SessionClient : StoreClient, ISeatServer
 
     public async Task<ISeatSession> OpenAsync(Candidacy first, CancellationToken cancellationToken)
     {
-        // Npgsql gives up after 15 s; but what it sends meanwhile goes on a connection of its own, which finds a network that is whole again.
+        // Npgsql times out after 15 s, but concurrent requests use separate connections and would find the network
+        // healed. The shorter timeout models that.
         var backend = await MappedAsync(AskAsync(
             "open a session", () => _server.Open(this), _server.Lease, cancellationToken, late: backend => _ = CloseAsync(backend)));
         var end = new SeatEnd(this, _server, backend, first.LeaseDuration);
         _open.Add(end);
-        // It may have ended before its opening was heard of.
+        // The session may have ended before the response to its opening arrived.
         if (_ended.Contains(end.Pid) || !Connection.IsUp)
             end.End();
         return end;
@@ -72,9 +73,9 @@ internal sealed class SessionClient : StoreClient, ISeatServer
     public void Listen(Action<string> free) => _observation.Listen(free);
 
     public Task LongerLeaseAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) =>
-        throw new NotSupportedException("No history makes a lease longer.");
+        throw new NotSupportedException("The simulation never increases the lease duration.");
 
-    /// <summary>The server ended a session.</summary>
+    /// <summary>Handles the notification that the server ended a session.</summary>
     public void HearEnded(int pid)
     {
         _ended.Add(pid);
@@ -110,7 +111,7 @@ internal sealed class SessionClient : StoreClient, ISeatServer
         }
         catch (StoreUnavailableException)
         {
-            // The server ends it when it has been silent for long enough.
+            // The server ends the session after its idle timeout.
         }
     }
 

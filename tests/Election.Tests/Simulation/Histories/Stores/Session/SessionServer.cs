@@ -4,8 +4,8 @@ using Npgsql;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// A PostgreSQL server. It ends a session that is silent for longer than its idle time-out, lets go of an ended session's locks one after the
-/// other, and can be slow with one session only.
+/// A simulated PostgreSQL server. It ends sessions that exceed their idle timeout, releases the locks of an ended
+/// session one at a time, and can slow down an individual session.
 /// </summary>
 internal sealed class SessionServer(History history, double rate) : Server(history, rate)
 {
@@ -35,7 +35,10 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         return _backends[backend.Pid] = backend;
     }
 
-    /// <summary>Runs a statement, at once or as slowly as the session is now; cancelled half done when it takes too long.</summary>
+    /// <summary>
+    /// Runs a statement, with a delay if the session is slow. A statement that exceeds its timeout is canceled after
+    /// partial progress.
+    /// </summary>
     public void Run<T>(Backend backend, TimeSpan limit, IAnswer<T> answer, Func<double, T> statement)
     {
         var slow = backend.SlowUntil - Now;
@@ -129,7 +132,9 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         return true;
     }
 
-    /// <summary>Answered with true when the holder is gone or has let one of the seats go, or with false after the longest wait.</summary>
+    /// <summary>
+    /// Responds with true when the holder has ended or released one of the leases, or with false after the timeout.
+    /// </summary>
     public void Wait(Backend backend, long holder, List<string> elections, TimeSpan longest, IAnswer<bool> answer)
     {
         if (!_backends.Values.Any(b => b.Holder == holder) || elections.Exists(e => Tables.RowOf(e) is not { Released: false } row || row.Holder != holder))
@@ -150,7 +155,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         });
     }
 
-    /// <summary>The row of the last term, and whether its own session still holds the lock.</summary>
+    /// <summary>Returns the row of the last term, and whether that term's session still holds the lock.</summary>
     public (TermRow? Row, bool IsHeld) LookAt(string election) =>
         (Tables.RowOf(election), Tables.RowOf(election) is { } row && row.Epoch == _epoch && Tables.HolderOf(election) == row.Backend);
 
@@ -163,13 +168,13 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
     public override long? LeaseLeft(Term term) =>
         SessionOf(term) is { BreakOff: null } backend ? InTrueTime(backend.IdleSince + backend.IdleTimeout - Now) : null;
 
-    /// <summary>The session that holds the seat of the term.</summary>
+    /// <summary>Returns the session that holds the term's lease, if any.</summary>
     public Backend? SessionOf(Term term) =>
         Tables.RowOf(term.Election) is { } row && row.Token == term.Token && row.Id == term.Candidate && LookAt(term.Election).IsHeld
             ? _backends.GetValueOrDefault(row.Backend)
             : null;
 
-    /// <summary>One session of somebody's ends, mostly one that holds seats.</summary>
+    /// <summary>Terminates a random session, preferring those that hold leases.</summary>
     public override bool EndHoldersSession()
     {
         if (Draw() is not { } backend)
@@ -187,7 +192,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     public override void LockRow(string? election) => Tables.LockedRow = election;
 
-    public override void Wipe() => throw new NotSupportedException("No history empties the tables under living leaders.");
+    public override void Wipe() => throw new NotSupportedException("The simulation never empties the tables of a running server.");
 
     public override void Disconnected(Connection connection)
     {
@@ -216,7 +221,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         _epoch++;
         foreach (var client in _clients)
             client.Listens = false;
-        // Every other stop is a crash, by the time: drawn from the dice it would make other histories of all seeds.
+        // Half of all stops are crashes. The choice is a hash of the time, because drawing a random number would change
+        // the history of every seed.
         Tables.Stop(((ulong)Now * 0x9E3779B97F4A7C15) >> 63 == 0, losesData, Now);
         if (!losesData)
             return;
@@ -242,7 +248,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         return answer;
     }
 
-    /// <summary>One session of somebody's, mostly one that holds seats.</summary>
+    /// <summary>Picks a random session, preferring those that hold leases.</summary>
     private Backend? Draw()
     {
         var all = _backends.Values.ToArray();
@@ -261,7 +267,10 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         }
     }
 
-    /// <summary>The seats of a session go before the silence of a lease: the store's fault, in these elections only.</summary>
+    /// <summary>
+    /// Records that a session loses its locks before its idle timeout. This counts as a state loss only in the
+    /// elections whose lease it holds.
+    /// </summary>
     private void Break(Backend backend, string how)
     {
         foreach (var election in History.Elections.Where(e => Tables.HolderOf(e) == backend.Pid))
@@ -280,7 +289,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
             LookAfter(backend, Now + backend.IdleTimeout);
     }
 
-    /// <summary>Looks at the session then, unless it is looked at before: that look sees to the next one.</summary>
+    /// <summary>Schedules an idle check, unless an earlier one is pending. That check schedules the next one.</summary>
     private void LookAfter(Backend backend, long due)
     {
         if (due >= backend.WatchedAt)
@@ -317,7 +326,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         _waiting.RemoveAll(w => w.Backend == backend);
         if (tell)
             backend.Client.Owner.Tell(() => backend.Client.HearEnded(backend.Pid));
-        // The lock that others wait for goes first, and then one seat after the other.
+        // The lock that other sessions wait on is released first, and then the leases one at a time.
         WakeAll(w => w.Holder == backend.Holder);
         var at = Now;
         foreach (var election in Tables.SeatsOf(backend.Pid))
@@ -328,7 +337,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
     {
         foreach (var client in _clients)
         {
-            // What was told is gone with the session that listened.
+            // Notifications are lost together with the listening session, which a network fault may end.
             if (!client.Owner.Weather.IsFair && _dice.Hits(0.2))
                 continue;
             if (client.Listens)

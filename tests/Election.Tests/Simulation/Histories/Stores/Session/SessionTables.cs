@@ -2,14 +2,16 @@ using AspireElection.Stores.Postgres;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The row of the last term, which outlives restarts.</summary>
+/// <summary>The row of the last term, which survives restarts.</summary>
 internal sealed record TermRow(
     long Token, CandidateId Id, string? Address, TimeSpan Lease, int Backend, long Holder, int Epoch, int Mark, DateTimeOffset Since, bool Released = false);
 
-/// <summary>Locks and tables of the simulated PostgreSQL server, and what <see cref="TakeStatement"/> does to them.</summary>
+/// <summary>
+/// The locks and tables of the simulated PostgreSQL server, with a model of <see cref="TakeStatement"/>.
+/// </summary>
 internal sealed class SessionTables(History history, Func<int, bool> isOpen, Func<long, bool> isHolder)
 {
-    /// <summary>Commits that waited for no disk are there after thrice the time in which the server writes them.</summary>
+    /// <summary>Asynchronous commits are durable after at most three times the WAL writer delay.</summary>
     private static readonly long s_unwritten = TimeSpan.FromMilliseconds(600).Ticks;
 
     private readonly Dictionary<string, int> _seats = [];
@@ -17,15 +19,17 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
     private readonly Dictionary<string, TermRow> _rows = [];
     private readonly Dictionary<string, MemberRows> _members = [];
 
-    /// <summary>The rows as they were before each change that no disk may have yet, the oldest first.</summary>
+    /// <summary>The previous row for each change that may not be flushed yet, oldest first.</summary>
     private readonly List<(long At, string Election, TermRow? Before)> _unwritten = [];
 
-    /// <summary>Kept over an orderly restart, another one after a crash; and since when, as a token of that time.</summary>
+    /// <summary>
+    /// A marker that survives a clean restart and changes after a crash, with its creation time expressed as a token.
+    /// </summary>
     private (int Number, long Born) _mark;
 
     public Ledger Ledger { get; private set; } = new(history);
 
-    /// <summary>An election whose row somebody else keeps locked.</summary>
+    /// <summary>The election whose row is locked by another client, if any.</summary>
     public string? LockedRow { get; set; }
 
     public MemberRows MembersOf(string election) =>
@@ -33,7 +37,7 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
 
     public TermRow? RowOf(string election) => _rows.GetValueOrDefault(election);
 
-    /// <summary>The server process that holds the seat; 0 when it is free.</summary>
+    /// <summary>Returns the PID of the backend that holds the lease, or 0 if the lease is free.</summary>
     public int HolderOf(string election) => _seats.GetValueOrDefault(election);
 
     public List<string> SeatsOf(int pid) => [.. _seats.Where(s => s.Value == pid).Select(s => s.Key)];
@@ -70,7 +74,8 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
             return new TakeAnswer.Busy();
         _seats[candidacy.Election] = backend.Pid;
         var token = FencingToken.Next(last?.Token ?? 0, candidacy.HighestToken, microseconds);
-        // What a crash takes must not have lasted for longer than what it leaves says, and the next number must be another one.
+        // The commit may be asynchronous only if losing it in a crash is safe: the previous row must cover the new
+        // lease duration, and the token must not be issued again.
         var durable = last is null || last.Lease < candidacy.LeaseDuration || token == Math.Max(last.Token, candidacy.HighestToken) + 1;
         Write(
             candidacy.Election,
@@ -80,10 +85,12 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         return new TakeAnswer.Taken(token, last?.Released);
     }
 
-    /// <summary>A statement that was broken off keeps the lock that it took.</summary>
+    /// <summary>Acquires only the lock, which an aborted statement keeps.</summary>
     public void LockOnly(int pid, string election) => _seats.TryAdd(election, pid);
 
-    /// <summary>Marks the term as given back; false where it is another's by now, or its row is locked.</summary>
+    /// <summary>
+    /// Marks the term as released. Returns false if another term has replaced it or its row is locked.
+    /// </summary>
     public bool Mark(Term term, long now)
     {
         if (term.Election == LockedRow || RowOf(term.Election) is not { } row || row.Token != term.Token || row.Id != term.Candidate)
@@ -109,7 +116,10 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         }
     }
 
-    /// <summary>What a stop of the server leaves: no locks, and after a crash, the worst one, nothing that waited for no disk and need not have come there.</summary>
+    /// <summary>
+    /// Applies a server stop. All locks are dropped, and a crash also rolls back every asynchronous commit that may not
+    /// have been flushed (the worst case).
+    /// </summary>
     public void Stop(bool crashes, bool losesData, long now)
     {
         _seats.Clear();
@@ -138,7 +148,7 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
 
     private void Write(string election, TermRow row, bool durable, long now)
     {
-        // The log is written in order: with what waits for the disk goes all that came before.
+        // The WAL is sequential, so a synchronous commit also flushes all earlier commits.
         if (durable)
             _unwritten.Clear();
         else
