@@ -9,14 +9,22 @@ using Npgsql;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Lets an election live in PostgreSQL.</summary>
+/// <summary>Extension methods that configure PostgreSQL as the store of an election.</summary>
 public static class PostgresElectionExtensions
 {
-    /// <summary>Elects through PostgreSQL. All elections of the host that name the same data source share one store and its sessions.</summary>
+    /// <summary>
+    /// Uses PostgreSQL as the store. All elections of the host that use the same data source share one store and its
+    /// sessions.
+    /// </summary>
     /// <param name="election">The election.</param>
-    /// <param name="dataSource">An existing data source; default: the host's <see cref="NpgsqlDataSource"/>. It stays the caller's.</param>
-    /// <param name="lockSessions">Has no effect: <see cref="PostgresStore.LockSessions"/>.</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="lockSessions"/> is below 0 or above 64.</exception>
+    /// <param name="dataSource">
+    /// An existing data source, which the store does not dispose. Defaults to the host's
+    /// <see cref="NpgsqlDataSource"/>.
+    /// </param>
+    /// <param name="lockSessions">Has no effect. See <see cref="PostgresStore.LockSessions"/>.</param>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// <paramref name="lockSessions"/> is below 0 or above 64.
+    /// </exception>
     [OverloadResolutionPriority(1)]
     public static ElectionBuilder UsePostgres(
         this ElectionBuilder election, NpgsqlDataSource? dataSource = null, int lockSessions = 0)
@@ -26,7 +34,9 @@ public static class PostgresElectionExtensions
         return UseDataSource(election, dataSource, new PostgresStoreOptions());
     }
 
-    /// <summary>Elects through the host's <see cref="NpgsqlDataSource"/>, with options for the store.</summary>
+    /// <summary>
+    /// Uses PostgreSQL as the store, through the host's <see cref="NpgsqlDataSource"/> and with the given options.
+    /// </summary>
     /// <param name="election">The election.</param>
     /// <param name="configure">Sets the options. It is called immediately.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
@@ -34,7 +44,7 @@ public static class PostgresElectionExtensions
     public static ElectionBuilder UsePostgres(this ElectionBuilder election, Action<PostgresStoreOptions> configure) =>
         UseDataSource(election, null, Configure(configure));
 
-    /// <summary>Elects through an existing data source, with options for the store.</summary>
+    /// <summary>Uses PostgreSQL as the store, through an existing data source and with the given options.</summary>
     /// <param name="election">The election.</param>
     /// <param name="dataSource">The data source. The host does not dispose it.</param>
     /// <param name="configure">Sets the options. It is called immediately.</param>
@@ -46,24 +56,34 @@ public static class PostgresElectionExtensions
         return UseDataSource(election, dataSource, Configure(configure));
     }
 
-    /// <summary>Elects through PostgreSQL, by the name of a data source or of a connection string.</summary>
+    /// <summary>Uses PostgreSQL as the store, through a named data source or connection string.</summary>
     /// <param name="election">The election.</param>
     /// <param name="name">
-    /// The key under which the host has an <see cref="NpgsqlDataSource"/>; else the name of a connection string in its configuration
-    /// (<c>ConnectionStrings:name</c>), for which a data source is made and ended with the host.
+    /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string
+    /// (<c>ConnectionStrings:name</c>). For a connection string, a data source is created and is disposed with the
+    /// host.
     /// </param>
     public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name) => UseName(election, name, new PostgresStoreOptions());
 
-    /// <summary>Elects through a named data source or connection string, with the tables in a separate schema.</summary>
+    /// <summary>
+    /// Uses PostgreSQL as the store, through a named data source or connection string and with the tables in a separate
+    /// schema.
+    /// </summary>
     /// <param name="election">The election.</param>
-    /// <param name="name">The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.</param>
+    /// <param name="name">
+    /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.
+    /// </param>
     /// <param name="schema">See <see cref="PostgresStoreOptions.Schema"/>.</param>
     public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name, string? schema) =>
         UseName(election, name, new PostgresStoreOptions { Schema = schema });
 
-    /// <summary>Elects through a named data source or connection string, with options for the store.</summary>
+    /// <summary>
+    /// Uses PostgreSQL as the store, through a named data source or connection string and with the given options.
+    /// </summary>
     /// <param name="election">The election.</param>
-    /// <param name="name">The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.</param>
+    /// <param name="name">
+    /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.
+    /// </param>
     /// <param name="configure">Sets the options. It is called immediately.</param>
     /// <exception cref="ArgumentException">An argument is null, or <paramref name="name"/> is empty.</exception>
     [OverloadResolutionPriority(-1)]
@@ -88,7 +108,7 @@ public static class PostgresElectionExtensions
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        // The host ends it after the elections, which came later.
+        // The host disposes this data source after the elections, because they are created after it.
         var own = (typeof(PostgresStore), name);
         election.Services.TryAddKeyedSingleton(own, (services, _) => NpgsqlDataSource.Create(
             services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
@@ -109,5 +129,7 @@ public static class PostgresElectionExtensions
     }
 }
 
-/// <summary>Where an election lives that was given the name of its database: its migrations belong there, too.</summary>
+/// <summary>
+/// Resolves the database of an election that was configured by name. Its SQL migrations use the same database.
+/// </summary>
 internal sealed record ElectionDatabase(Func<IServiceProvider, NpgsqlDataSource> Find);

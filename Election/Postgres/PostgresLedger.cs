@@ -3,12 +3,12 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// What leaders write down. The fence has a row of its own and is not the one that a fenced transaction holds for
-/// the length of a migration: the same leader tells of its progress meanwhile.
+/// The ledger (the fenced key-value state of an election) in PostgreSQL. Its fence row is separate from the one that a
+/// fenced transaction locks for the length of a migration, because the same leader records its progress meanwhile.
 /// </summary>
 internal sealed class PostgresLedger(PooledStatements pool) : ILedger
 {
-    // Refused when a newer term was granted, though it has not written yet, or when a newer term has written.
+    // A write is rejected if a newer term has written, or if a newer term was granted but has not written yet.
     private const string Fence = """
         WITH fence AS (
             INSERT INTO election_ledger_fence AS f (election, token, node_id, incarnation)
@@ -35,7 +35,7 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
         SELECT count(*) FROM fence
         """;
 
-    // A statement of its own, in the same transaction: only a new snapshot shows the entry that was just appended.
+    // This is a separate statement in the same transaction, because only a new snapshot includes the appended entry.
     private const string Trim = """
         DELETE FROM election_log WHERE election = $1 AND log = $2 AND position <= (
             SELECT position FROM election_log WHERE election = $1 AND log = $2 ORDER BY position DESC OFFSET $3 LIMIT 1)

@@ -3,8 +3,8 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// The tables of all elections, created on demand in the first schema of the user's search path. Where they exist
-/// already, no right to create anything is needed.
+/// Creates the tables of all elections on demand, in the first schema of the user's search path. If the tables already
+/// exist, the user needs no CREATE permission.
 /// </summary>
 internal sealed class PostgresSchema(StoreConnections connections, PostgresErrors errors)
 {
@@ -17,15 +17,18 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
 
     private const int SecondsToCreate = 30;
 
-    // With each table one of its columns, by which it is told from a user's own of that name.
+    // Each table is listed with one of its columns, which distinguishes it from a user's table with the same name.
     private const string Present = """
         SELECT bool_and(to_regclass(name) IS NOT NULL) FILTER (WHERE name <> 'election_waiters'),
             (SELECT relpersistence <> 'u' FROM pg_class WHERE oid = to_regclass('election_marker')),
             to_regclass('election_waiters') IS NOT NULL,
-            min(to_regclass(name)::text) FILTER (WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass(name) AND attname = own)),
-            current_schema(), (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('election_terms'))
-        FROM (VALUES ('election_terms', 'released_token'), ('election_marker', 'mark'), ('node_records', 'instance_id'), ('election_ledger', 'token'),
-            ('election_ledger_fence', 'incarnation'), ('election_log', 'position'), ('election_waiters', 'presence')) AS t (name, own)
+            min(to_regclass(name)::text) FILTER (WHERE NOT EXISTS (SELECT FROM pg_attribute
+                WHERE attrelid = to_regclass(name) AND attname = own)),
+            current_schema(),
+            (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('election_terms'))
+        FROM (VALUES ('election_terms', 'released_token'), ('election_marker', 'mark'), ('node_records', 'instance_id'),
+            ('election_ledger', 'token'), ('election_ledger_fence', 'incarnation'), ('election_log', 'position'),
+            ('election_waiters', 'presence')) AS t (name, own)
         """;
 
     private const string Create = $"""
@@ -39,7 +42,8 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
             mark uuid NOT NULL DEFAULT gen_random_uuid(), made timestamptz NOT NULL DEFAULT clock_timestamp());
         CREATE TABLE IF NOT EXISTS node_records (
             election text NOT NULL, id text NOT NULL, instance_id text NOT NULL,
-            status text NOT NULL, last_heartbeat timestamptz NOT NULL, term bigint NOT NULL, priority integer NOT NULL, address text,
+            status text NOT NULL, last_heartbeat timestamptz NOT NULL, term bigint NOT NULL,
+            priority integer NOT NULL, address text,
             created_at timestamptz NOT NULL DEFAULT now(), updated_at timestamptz NOT NULL DEFAULT now(),
             PRIMARY KEY (election, id, instance_id));
         CREATE TABLE IF NOT EXISTS election_ledger_fence (
@@ -48,7 +52,8 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
             election text NOT NULL, key text NOT NULL, value text NOT NULL, token bigint NOT NULL,
             PRIMARY KEY (election, key));
         CREATE TABLE IF NOT EXISTS election_log (
-            election text NOT NULL, log text NOT NULL, position bigint GENERATED ALWAYS AS IDENTITY, entry text NOT NULL, token bigint NOT NULL,
+            election text NOT NULL, log text NOT NULL, position bigint GENERATED ALWAYS AS IDENTITY,
+            entry text NOT NULL, token bigint NOT NULL,
             PRIMARY KEY (election, log, position));
         CREATE UNLOGGED TABLE IF NOT EXISTS {Register}
         """;
@@ -78,7 +83,7 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
         }
         catch (PostgresException exception) when (found.Suffice && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            // An older version made the tables, and this user may only use them.
+            // An older version created the tables, and this user may use them but not create the missing one.
         }
         catch (PostgresException exception) when (connections.Schema is { } name && !found.HasPlace && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
@@ -88,7 +93,9 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
         return await LookAsync(connection, cancellationToken);
     }
 
-    /// <summary>Runs statements in the election's schema, without changing the search path beyond their transaction.</summary>
+    /// <summary>
+    /// Runs statements in the election's schema, without changing the search path beyond their transaction.
+    /// </summary>
     public async Task<List<T>> QueryAsync<T>(
         NpgsqlConnection connection, NpgsqlBatchCommand[] statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
     {
@@ -108,15 +115,18 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
 
     private Tables Read(NpgsqlDataReader row)
     {
-        // Somebody restored or altered it: its row would outlast a crash, and the terms that the crash took would not be waited out.
+        // The table was restored or altered. Its row would survive a crash, so candidates would not wait for the terms
+        // that were lost in the crash to expire.
         if (row[1] is true)
-            throw errors.Unfit("the table election_marker is not UNLOGGED, and nobody would notice a crash; as its owner: ALTER TABLE election_marker SET UNLOGGED");
+            throw errors.Unfit("the table election_marker is not UNLOGGED, so a server crash would go undetected; as its owner, run ALTER TABLE election_marker SET UNLOGGED");
         if (row[3] is string foreign)
             throw errors.Unfit($"the table {foreign} exists and does not belong to the election; rename it, or give the election a separate schema (Search Path in the connection string, or the store's Schema option)");
         errors.Schema = row[4] as string;
         return new Tables(row.GetBoolean(0), row.GetBoolean(2), row[4] is string, row[5] as string);
     }
 
-    /// <summary>What there is, and where. An election can do without the register of who waits.</summary>
+    /// <summary>
+    /// Describes which tables exist, and in which schema. An election can run without the table of waiters.
+    /// </summary>
     public sealed record Tables(bool Suffice, bool HasRegister, bool HasPlace, string? Schema);
 }

@@ -4,15 +4,18 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Elections in a PostgreSQL database, version 14 or newer. A seat is a row and a lock of a session: candidates wait inside the server, which
-/// wakes them the moment that a leader resigns, dies, or falls silent for a lease.
+/// An election store in a PostgreSQL database, version 14 or later. A lease is a row plus a session-level advisory
+/// lock. Candidates wait inside the server, which wakes them as soon as the leader resigns, dies, or is unresponsive
+/// for one lease duration.
 /// </summary>
 /// <remarks>
-/// Connections of a process, whatever the number of its elections: one that holds seats, at most eight that each wait for the end of another process's
-/// session, one for all observers, and up to four of the pool for members and ledger. One heartbeat renews all seats; those of a killed process are
-/// taken over together. A default server has room for some 12,000 advisory locks, two for each election; 5,000 elections are the limit.
-/// The tables (<c>election_terms</c>, <c>election_marker</c>, <c>election_waiters</c>, <c>node_records</c>, <c>election_ledger</c>,
-/// <c>election_ledger_fence</c>, <c>election_log</c>) are created in <see cref="Schema"/>; elections in two schemas know nothing of each other.
+/// For any number of elections, a process uses one connection that holds leases, at most eight that each wait for
+/// another process's session to end, one for all observers, and up to four pooled connections for the membership and
+/// the ledger. One heartbeat renews all leases, and the leases of a killed process fail over together. A server with
+/// default settings has room for about 12,000 advisory locks and each election uses two, so the limit is 5,000
+/// elections. The tables (<c>election_terms</c>, <c>election_marker</c>, <c>election_waiters</c>, <c>node_records</c>,
+/// <c>election_ledger</c>, <c>election_ledger_fence</c>, <c>election_log</c>) are created in <see cref="Schema"/>.
+/// Elections in different schemas are independent.
 /// </remarks>
 public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
 {
@@ -28,25 +31,32 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
     private readonly PostgresObservation _observation;
     private readonly Observations _observers;
 
-    /// <summary>Elections in the database of an existing data source, which is not disposed with the store.</summary>
+    /// <summary>
+    /// Creates a store in the database of an existing data source. The store does not dispose the data source.
+    /// </summary>
     public PostgresStore(NpgsqlDataSource dataSource)
         : this(dataSource, BootClock.Instance)
     {
     }
 
-    /// <summary>Elections in the database of an Npgsql connection string.</summary>
+    /// <summary>Creates a store in the database of an Npgsql connection string.</summary>
     /// <param name="connectionString">For example <c>Host=db;Database=app;Username=app;Password=…</c>.</param>
-    /// <param name="clock">A clock that goes on while the host is suspended; trust is counted on it.</param>
-    /// <exception cref="ArgumentException">The string is no Npgsql connection string.</exception>
+    /// <param name="clock">
+    /// The clock that measures the trust window. It must keep running while the machine is suspended.
+    /// </param>
+    /// <exception cref="ArgumentException">The connection string is invalid.</exception>
     public PostgresStore(string connectionString, TimeProvider clock)
         : this(NpgsqlDataSource.Create(connectionString), clock) => _own = _connections.Source;
 
     /// <summary>
-    /// Elects in the database of an existing data source, which is not disposed with the store. The store's dedicated
-    /// sessions use its hosts, credentials, certificates and connection initializer, and always connect to the primary.
+    /// Creates a store in the database of an existing data source, which the store does not dispose. The store's
+    /// dedicated sessions use its hosts, credentials, certificates and connection initializer, and always connect to
+    /// the primary.
     /// </summary>
-    /// <param name="dataSource">Where to find the server.</param>
-    /// <param name="clock">A clock that goes on while the host is suspended; trust is counted on it.</param>
+    /// <param name="dataSource">The data source of the database.</param>
+    /// <param name="clock">
+    /// The clock that measures the trust window. It must keep running while the machine is suspended.
+    /// </param>
     public PostgresStore(NpgsqlDataSource dataSource, TimeProvider clock)
     {
         ArgumentNullException.ThrowIfNull(dataSource);
@@ -70,8 +80,11 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
     /// <inheritdoc cref="PostgresStoreOptions.Schema"/>
     public string? Schema { get => _connections.Schema; init => _connections.Schema = value; }
 
-    /// <summary>Has no effect: all elections of a store share its sessions. 0 to 64; default 0.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">Below 0 or above 64.</exception>
+    /// <summary>
+    /// Has no effect, because all elections of a store share its sessions. Valid values are 0 to 64, and the default is
+    /// 0.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is below 0 or above 64.</exception>
     public int LockSessions { get; init => field = CheckLockSessions(value); }
 
     /// <inheritdoc/>
@@ -89,8 +102,9 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
 
     /// <inheritdoc/>
     /// <remarks>
-    /// Lost as soon as the term's session has ended. A caller that cancels leaves the heartbeat under way and the
-    /// session unharmed; the next renewal is sent after the server has answered the one before.
+    /// Returns <see cref="RenewAnswer.Lost"/> as soon as the term's session has ended. Canceling the call affects
+    /// neither the heartbeat in flight nor the session. The next renewal is sent after the server has responded to the
+    /// previous one.
     /// </remarks>
     public ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
@@ -165,7 +179,10 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
         return _ledger.ReadLogAsync(election, log, cancellationToken);
     }
 
-    /// <summary>Ends all waiting, and closes every session and with it every seat; an own data source as well.</summary>
+    /// <summary>
+    /// Cancels all pending acquisitions and closes every session, which frees all leases. Also disposes the data source
+    /// if the store created it.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();

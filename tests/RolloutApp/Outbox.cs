@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace AspireElection.RolloutApp;
 
-/// <summary>Writes a row again and again, so that the table shows which instance of the service ran when.</summary>
+/// <summary>Inserts a row periodically, so that the table shows which instance of the service ran when.</summary>
 internal sealed class Outbox(IConfiguration settings) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

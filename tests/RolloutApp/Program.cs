@@ -1,4 +1,4 @@
-// An application as the documentation describes it. The setting Build selects which release of its schema it has.
+// An application that follows the documentation. The Build setting selects the version of its schema.
 using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.RolloutApp;

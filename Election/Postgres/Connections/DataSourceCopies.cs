@@ -4,7 +4,7 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Creates connections that authenticate like those of the application's data source but have another connection string.
+/// Creates connections that authenticate like the application's data source but use a different connection string.
 /// </summary>
 /// <remarks>
 /// Npgsql's public <see cref="NpgsqlConnection.CloneWithAsync"/> drops root certificates, connection initializers and

@@ -4,10 +4,10 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A connection outside any pool. Its calls fail as soon as another server is known to be the primary.</summary>
+/// <summary>An unpooled connection whose calls fail as soon as another server is known to be the primary.</summary>
 /// <param name="connection">The open connection.</param>
-/// <param name="primary">The server that it reached.</param>
-/// <param name="lease">The lease duration of the terms that it may hold.</param>
+/// <param name="primary">The server that the connection reached.</param>
+/// <param name="lease">The lease duration of the terms that the session may hold.</param>
 /// <param name="clock">Delays the closing of an abandoned connection.</param>
 internal sealed class DedicatedSession(NpgsqlConnection connection, Primary primary, TimeSpan lease, TimeProvider clock)
     : IAsyncDisposable
@@ -20,7 +20,7 @@ internal sealed class DedicatedSession(NpgsqlConnection connection, Primary prim
 
     public bool IsOpen => connection.State == ConnectionState.Open && !primary.Replaced.IsCompleted;
 
-    /// <summary>How late a response may be before the store looks for a new primary.</summary>
+    /// <summary>Returns how late a response may be before the store probes for a new primary.</summary>
     public static TimeSpan PatienceFor(TimeSpan lease) =>
         TimeSpan.FromTicks(Math.Clamp(lease.Ticks / 8, ShortestPatience.Ticks, PrimaryLocator.LongestPatience.Ticks));
 
@@ -40,10 +40,10 @@ internal sealed class DedicatedSession(NpgsqlConnection connection, Primary prim
     }
 
     /// <summary>
-    /// Waits until it is woken, the time has come, or the server sends something. A read is pending meanwhile, so the
-    /// end of the session is noticed immediately.
+    /// Waits until the signal is set, the deadline passes, or the server sends a message. A read stays pending during
+    /// the wait, so a closed session is detected immediately.
     /// </summary>
-    /// <returns>Why the session has ended, or null.</returns>
+    /// <returns>The error that ended the session, or null if the session is still open.</returns>
     public async Task<Exception?> IdleAsync(Wake wake, long until)
     {
         var woken = wake.WaitUntilAsync(until).AsTask();
@@ -71,7 +71,10 @@ internal sealed class DedicatedSession(NpgsqlConnection connection, Primary prim
         return default;
     }
 
-    /// <summary>If the old server is alive, closing would release its locks before their leaders have stepped down.</summary>
+    /// <summary>
+    /// Closes the connection after one lease duration. If the old server is still running, closing it sooner would
+    /// release its locks before their leaders have stepped down.
+    /// </summary>
     private async Task CloseLaterAsync()
     {
         await Task.WhenAll(_call, Task.Delay(lease, clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

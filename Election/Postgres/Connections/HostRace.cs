@@ -26,7 +26,7 @@ internal static class HostRace
         Queue<string> untried = new(hosts);
         Dictionary<Task<HostConnection>, string> pending = [];
         Dictionary<string, Exception> failures = [];
-        // Never disposed: attempts that are still pending keep using its token.
+        // The source is never disposed, because pending attempts keep using its token.
         var abandoned = new CancellationTokenSource();
         try
         {
@@ -77,6 +77,8 @@ internal static class HostRace
 
 /// <param name="Host">The entry of the connection string that was used.</param>
 /// <param name="Connection">The open connection.</param>
-/// <param name="ServerStart">When the server started, which identifies it behind proxies and DNS names.</param>
-/// <param name="Timeline">Orders the primaries of one cluster; empty if there is only one host.</param>
+/// <param name="ServerStart">The server's start time, which identifies it behind proxies and DNS names.</param>
+/// <param name="Timeline">
+/// The WAL timeline, which orders the primaries of a cluster. Empty if there is only one host.
+/// </param>
 internal sealed record HostConnection(string Host, NpgsqlConnection Connection, string ServerStart, string Timeline);

@@ -8,7 +8,10 @@ internal static class MissingDatabase
 {
     private const string MaintenanceDatabase = "postgres";
 
-    /// <summary>Any number of processes may call this concurrently: the server lets one of them succeed.</summary>
+    /// <summary>
+    /// Creates the database. Any number of processes may call this concurrently, and the server lets one of them
+    /// succeed.
+    /// </summary>
     /// <exception cref="StoreUnavailableException">The database could not be created.</exception>
     public static async Task<DatabaseCreation> CreateAsync(NpgsqlDataSource source, CancellationToken cancellationToken)
     {

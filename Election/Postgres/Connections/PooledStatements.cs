@@ -3,8 +3,8 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Runs the statements of the membership and the ledger on pooled connections. Every setting that they need ends with
-/// their transaction, because the application or another client of a pooler gets the connection next.
+/// Runs membership and ledger statements on pooled connections. Every setting that they change is local to their
+/// transaction, because the application or another client of a pooler uses the connection next.
 /// </summary>
 internal sealed class PooledStatements(StoreConnections connections, PostgresSchema schema, PostgresErrors errors, TimeProvider clock)
     : IDisposable
@@ -15,10 +15,15 @@ internal sealed class PooledStatements(StoreConnections connections, PostgresSch
     private volatile bool _hasTables;
     private volatile Task _way = Task.CompletedTask;
 
-    /// <summary>Delays statements after hundreds of leases were acquired, so that they do not slow the next batch.</summary>
+    /// <summary>
+    /// Delays pooled statements after a full batch of leases was acquired, so that they do not slow the next batch.
+    /// </summary>
     public void MakeWay() => _way = Task.Delay(WayFor, clock);
 
-    /// <summary>Returns the rows of the result. The statements are created after connecting, and again for each retry.</summary>
+    /// <summary>
+    /// Runs the statements and returns the result rows. The statements are created after connecting, and again for each
+    /// retry.
+    /// </summary>
     public async Task<List<T>> QueryAsync<T>(Func<NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
     {
         await _way.WaitAsync(cancellationToken);
@@ -35,7 +40,8 @@ internal sealed class PooledStatements(StoreConnections connections, PostgresSch
             }
             catch (PostgresException exception) when (PostgresErrors.AskToRepeat(exception, repeated) || (repeated == 0 && exception.SqlState == PostgresErrorCodes.IdleSessionTimeout))
             {
-                // Nothing was written. A role's idle_session_timeout also ends sessions that rest in the pool.
+                // Nothing was written, so a retry is safe. A role's idle_session_timeout also ends idle pooled
+                // sessions.
             }
             catch (Exception exception) when (PostgresErrors.AreOfServer(exception))
             {

@@ -4,7 +4,10 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Describes a failure in one line: the server, its own message, and what to do. Never includes the password.</summary>
+/// <summary>
+/// Describes a failure in one line that names the server, the server's message, and what to do. The line never includes
+/// the password.
+/// </summary>
 internal sealed class PostgresErrors
 {
     private const int MostRepeats = 20;
@@ -22,10 +25,15 @@ internal sealed class PostgresErrors
         _server = $"postgres at {place}, database '{settings.Database ?? settings.Username}', user '{settings.Username}'";
     }
 
-    /// <summary>The schema in which tables would be created; null if the search path names none or was not read yet.</summary>
+    /// <summary>
+    /// The schema in which tables would be created; null if the search path names none or was not read yet.
+    /// </summary>
     public string? Schema { get; set; }
 
-    /// <summary>Whether the server rolled back a statement because of a conflict, as it does at higher isolation levels.</summary>
+    /// <summary>
+    /// Whether the retry limit allows another attempt at a statement that the server rolled back because of a conflict,
+    /// as it does at higher isolation levels.
+    /// </summary>
     public static bool AskToRepeat(PostgresException refused, int repeated) =>
         repeated < MostRepeats && refused.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected;
 
@@ -48,7 +56,10 @@ internal sealed class PostgresErrors
 
     public StoreUnavailableException Unfit(string found) => new(Line(found));
 
-    /// <summary>The server responds, but cannot host leases until its configuration or the store's changes.</summary>
+    /// <summary>
+    /// Creates the error for a server that responds but cannot host leases until the server or the store is
+    /// reconfigured.
+    /// </summary>
     public StoreUnavailableException Unsuitable(string found) => new(Line(found)) { IsUnsuitable = true };
 
     public StoreUnavailableException SchemaIsInaccessible(string schema, PostgresException refused) => new(

@@ -3,7 +3,10 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>One run of a primary server. It is replaced when a connection reaches a server that started at another time.</summary>
+/// <summary>
+/// Represents one run of a primary server. It is replaced when a connection reaches a server with a different start
+/// time.
+/// </summary>
 internal sealed class Primary(string serverStart, PrimaryLocator locator, TimeProvider clock)
 {
     private static readonly TimeSpan RarestProbe = TimeSpan.FromSeconds(10);
@@ -12,18 +15,18 @@ internal sealed class Primary(string serverStart, PrimaryLocator locator, TimePr
 
     public string ServerStart => serverStart;
 
-    /// <summary>The entry of the connection string through which it was last reached.</summary>
+    /// <summary>The host in the connection string through which this server was last reached.</summary>
     public string Host { get; set; } = "";
 
     /// <summary>The start time of the server that this one replaced.</summary>
     public string? PredecessorStart { get; init; }
 
-    /// <summary>Whether the last attempt to connect to it failed.</summary>
+    /// <summary>Whether the last attempt to connect to this server failed.</summary>
     public bool IsUnreachable { get; set; }
 
     public Task Replaced => _replaced.Task;
 
-    /// <summary>The error of everything that was still using this server; null until it is replaced.</summary>
+    /// <summary>The error for calls that are still using this server, or null until the server is replaced.</summary>
     public Exception? Failure => Replaced.IsCompleted
         ? new NpgsqlException("the server was restarted or another became the primary; reconnecting")
         : null;
@@ -31,12 +34,12 @@ internal sealed class Primary(string serverStart, PrimaryLocator locator, TimePr
     public void MarkReplaced() => _replaced.TrySetResult();
 
     /// <summary>
-    /// Waits for a call to this server, but not after the server was replaced. Npgsql's own timeouts are too slow for a
-    /// failover: after the command timeout, it waits again for the unresponsive server to accept a cancellation.
+    /// Waits for a call to this server, and fails as soon as the server is replaced. Npgsql's own timeouts are too slow
+    /// for a failover: after the command timeout, it waits again for the unresponsive server to accept a cancellation.
     /// </summary>
-    /// <param name="call">A call that ends by its own timeout at the latest.</param>
+    /// <param name="call">The call, which must have a timeout.</param>
     /// <param name="expected">How long the call may legitimately block in the server.</param>
-    /// <param name="patience">How much longer it may take before other hosts are checked for a new primary.</param>
+    /// <param name="patience">How much longer the call may take before the store probes for a new primary.</param>
     public async Task WaitAsync(Task call, TimeSpan expected, TimeSpan patience)
     {
         var either = Task.WhenAny(call, Replaced);

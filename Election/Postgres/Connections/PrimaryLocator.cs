@@ -3,10 +3,14 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Connects to the primary among the configured hosts, and notices when another server has replaced it.</summary>
+/// <summary>
+/// Connects to the primary among the configured hosts, and detects when another server has replaced it.
+/// </summary>
 internal sealed class PrimaryLocator : IDisposable
 {
-    /// <summary>How long a host may be unresponsive before the others are tried, unless the lease duration is short.</summary>
+    /// <summary>
+    /// How long a host may be unresponsive before the others are tried, unless the lease duration is short.
+    /// </summary>
     public static readonly TimeSpan LongestPatience = TimeSpan.FromSeconds(2);
 
     // A switchover may make the old primary read-only. A user who is read-only everywhere can still observe.
@@ -37,7 +41,7 @@ internal sealed class PrimaryLocator : IDisposable
     /// <summary>The server that the most recent connection reached.</summary>
     public Primary? Current => _current;
 
-    /// <summary>The application's settings, for one host.</summary>
+    /// <summary>Returns the application's connection settings, restricted to one host.</summary>
     public NpgsqlConnectionStringBuilder SettingsFor(string host)
     {
         var settings = _copies.NewSettings();
@@ -103,8 +107,8 @@ internal sealed class PrimaryLocator : IDisposable
             cancellationToken);
 
     /// <summary>
-    /// An old primary may have come back without being demoted. A new process did not see the failover, so it checks the
-    /// later hosts for a primary on a newer timeline, where the other nodes are.
+    /// Checks the remaining hosts for a primary on a newer timeline, which is where the other nodes are. An old primary
+    /// may have restarted without being demoted, and a new process has not seen the failover.
     /// </summary>
     private async Task<HostConnection> PreferPromotedAsync(
         HostConnection first, Action<NpgsqlConnectionStringBuilder>? configure, CancellationToken cancellationToken)

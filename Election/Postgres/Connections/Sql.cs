@@ -3,7 +3,10 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Short ways to ask the server. Values are positional, <c>$1</c> first; statements that are sent together are one transaction.</summary>
+/// <summary>
+/// Helpers for running SQL. Parameters are positional, starting at <c>$1</c>. Statements that are sent together run in
+/// one transaction.
+/// </summary>
 internal static class Sql
 {
     /// <summary>
@@ -14,11 +17,14 @@ internal static class Sql
 
     public static NpgsqlBatchCommand Of(string text, params ReadOnlySpan<object> values) => new NpgsqlBatchCommand(text).With(values);
 
-    /// <summary>The first four values say who writes: election, token, node, incarnation.</summary>
+    /// <summary>
+    /// Creates a statement whose first four parameters identify the writer: election, fencing token, node ID and
+    /// incarnation.
+    /// </summary>
     public static NpgsqlBatchCommand Under(Term term, string text, params ReadOnlySpan<object> values) =>
         Of(text, [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation, .. values]);
 
-    /// <summary>Sets the values; a statement that is prepared stays so.</summary>
+    /// <summary>Sets the parameter values. A prepared statement stays prepared.</summary>
     public static NpgsqlBatchCommand With(this NpgsqlBatchCommand statement, params ReadOnlySpan<object> values)
     {
         for (var i = 0; i < values.Length; i++)
@@ -26,10 +32,13 @@ internal static class Sql
         return statement;
     }
 
-    /// <summary>One value of each row, for <c>unnest</c>.</summary>
+    /// <summary>Projects one value from each row into an array parameter for <c>unnest</c>.</summary>
     public static object Column<TRow, T>(this IEnumerable<TRow> rows, Func<TRow, T> value) => rows.Select(value).ToArray();
 
-    /// <summary>Where <paramref name="apart"/>, each statement is a transaction of its own and runs even if the one before has failed.</summary>
+    /// <summary>
+    /// Creates a batch. If <paramref name="apart"/> is true, each statement runs in a separate
+    /// transaction, even if the previous one failed.
+    /// </summary>
     public static NpgsqlBatch Batch(this NpgsqlConnection connection, NpgsqlBatchCommand[] statements, bool apart = false)
     {
         var batch = new NpgsqlBatch(connection) { EnableErrorBarriers = apart };
@@ -37,14 +46,14 @@ internal static class Sql
         return batch;
     }
 
-    /// <summary>The first value of the answer; null where it has no row.</summary>
+    /// <summary>Runs the statements and returns the first value of the result, or null if there are no rows.</summary>
     public static async Task<object?> RunAsync(this NpgsqlConnection connection, NpgsqlBatchCommand[] statements, CancellationToken cancellationToken)
     {
         await using var batch = connection.Batch(statements);
         return await batch.ExecuteScalarAsync(cancellationToken);
     }
 
-    /// <summary>The rows of the first statement that answers with rows.</summary>
+    /// <summary>Runs the statements and returns the rows of the first result set.</summary>
     public static async Task<List<T>> QueryAsync<T>(
         this NpgsqlConnection connection, NpgsqlBatchCommand[] statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
     {
@@ -63,9 +72,11 @@ internal static class Sql
 
     public static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
-    /// <summary>As the value of a setting: rounded up, and never 0, which would mean no limit.</summary>
+    /// <summary>
+    /// Formats a duration for a server setting. The value is rounded up and is never 0, which would disable the limit.
+    /// </summary>
     public static string Milliseconds(TimeSpan duration) => Math.Max(1, (long)Math.Ceiling(duration.TotalMilliseconds)).ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Rounded up, and never 0.</summary>
+    /// <summary>Converts a duration to whole seconds, rounded up and at least 1.</summary>
     public static int Seconds(TimeSpan duration) => Math.Max(1, (int)Math.Ceiling(duration.TotalSeconds));
 }

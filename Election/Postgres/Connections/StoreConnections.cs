@@ -5,7 +5,9 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>Opens the connections of one store.</summary>
 internal sealed class StoreConnections : IDisposable
 {
-    /// <summary>How many pooled connections the store uses concurrently, however many elections it has.</summary>
+    /// <summary>
+    /// The maximum number of pooled connections that the store uses concurrently, for any number of elections.
+    /// </summary>
     public const int PoolSize = 4;
 
     private const string FailedStatement = "Include Failed Batched Command";
@@ -36,7 +38,9 @@ internal sealed class StoreConnections : IDisposable
     /// Opens a session outside the application's pool. A pooled session could be lent out while it holds a lease, and
     /// the application's keep-alive statements or multiplexing would keep the session of a stalled leader alive.
     /// </summary>
-    /// <param name="lease">How long the connection may be idle before the operating system checks it.</param>
+    /// <param name="lease">
+    /// How long the connection may be idle before the operating system sends a TCP keepalive probe.
+    /// </param>
     /// <param name="timeout">The default command timeout.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<DedicatedSession> OpenSessionAsync(TimeSpan lease, TimeSpan timeout, CancellationToken cancellationToken)
@@ -47,7 +51,7 @@ internal sealed class StoreConnections : IDisposable
         void Configure(NpgsqlConnectionStringBuilder settings)
         {
             settings.KeepAlive = 0;
-            // An earlier check could end a session whose leader is still within its trust window.
+            // An earlier probe could end a session whose leader is still within its trust window.
             settings.TcpKeepAlive = true;
             settings.TcpKeepAliveTime = Sql.Seconds(lease);
             settings.TcpKeepAliveInterval = Sql.Seconds(lease / 3);
@@ -62,8 +66,9 @@ internal sealed class StoreConnections : IDisposable
     }
 
     /// <summary>
-    /// Runs statements on a pooled connection. With several hosts, the pool is the store's own and follows the primary:
-    /// the application's pool may lead to a standby, and keeps its connections to an unresponsive host.
+    /// Runs statements on a pooled connection. With several hosts, the store uses a separate pool that follows the
+    /// primary, because the application's pool may connect to a standby and keeps its connections to an unresponsive
+    /// host.
     /// </summary>
     public async Task<T> UsePooledAsync<T>(Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
     {

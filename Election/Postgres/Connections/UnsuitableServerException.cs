@@ -2,5 +2,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A server cannot host the election. The message says what was found and what to do.</summary>
+/// <summary>
+/// Thrown when a server cannot host the election. The message describes the problem and how to fix it.
+/// </summary>
 internal sealed class UnsuitableServerException(string message) : NpgsqlException(message);

@@ -7,17 +7,18 @@ using Npgsql;
 namespace AspireElection.Fencing;
 
 /// <summary>
-/// A transaction that only the newest leader can have: the database itself refuses older terms, whatever a paused or
-/// cut-off process believes.
+/// A transaction that is guarded by a fencing token. The database rejects older terms, even if a paused or partitioned
+/// process still acts as the leader.
 /// </summary>
 /// <remarks>
-/// Works in any PostgreSQL database (version 14 or newer), wherever the election lives. The highest term that has
-/// written is kept in the table <c>election_fence</c>, created on demand in the first schema of the search path. Its
-/// row is locked until the end of the transaction, so transactions of one election run one after another. The server
-/// ends the transaction when this process falls silent inside it for a lease: a frozen leader does not hang the next.
+/// Works in any PostgreSQL database (version 14 or later), whichever store the election uses. The highest term that has
+/// written is recorded in the table <c>election_fence</c>, which is created on demand in the first schema of the search
+/// path. The election's row stays locked until the transaction ends, so the transactions of one election run one at a
+/// time. The server aborts a transaction that is idle for one lease duration, so a frozen leader does not block its
+/// successor.
 /// <example>
 /// <code>
-/// await using var fenced = await PostgresFencedTransaction.BeginAsync(dataSource, leadership.Term, lease, cancellation);
+/// await using var fenced = await PostgresFencedTransaction.BeginAsync(dataSource, term, leaseDuration, cancellation);
 /// await using var command = new NpgsqlCommand("CREATE TABLE …", fenced.Connection);
 /// await command.ExecuteNonQueryAsync(cancellation);
 /// await fenced.CommitAsync(cancellation);
@@ -26,7 +27,7 @@ namespace AspireElection.Fencing;
 /// </remarks>
 public sealed class PostgresFencedTransaction : IAsyncDisposable
 {
-    // IF NOT EXISTS alone is no guard: two that create the same table at one time meet in the catalog (23505).
+    // IF NOT EXISTS is not enough: two sessions that create the table concurrently collide in the catalog (23505).
     private const string Guard = "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
 
     private const string Create = """
@@ -34,7 +35,8 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
             election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL)
         """;
 
-    // A client that is gone does not keep its statement running, nor a silent one its transaction open.
+    // These settings make the server cancel the statement of a disconnected client and abort the transaction of an
+    // unresponsive one.
     private const string Bound = """
         SELECT set_config('idle_in_transaction_session_timeout', $1, true), set_config('lock_timeout', $2, true),
             CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', true) END
@@ -58,19 +60,23 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         _transaction = transaction;
     }
 
-    /// <summary>The connection; its commands run inside the transaction.</summary>
+    /// <summary>Gets the connection. Commands on this connection run inside the transaction.</summary>
     public NpgsqlConnection Connection { get; }
 
-    /// <summary>Begins a transaction and takes the fence.</summary>
+    /// <summary>Begins a transaction and locks the election's fence row for the given term.</summary>
     /// <param name="dataSource">The database to write to.</param>
-    /// <param name="term">The term to write under.</param>
+    /// <param name="term">The term whose fencing token guards the writes.</param>
     /// <param name="leaseDuration">
-    /// For how long the server bears silence inside the transaction. Waiting for any lock is bounded by twice this
-    /// plus a second, which outlasts a frozen predecessor.
+    /// How long the transaction may be idle before the server aborts it. Each wait for a lock is limited to twice this
+    /// duration plus one second, which is long enough for the transaction of a frozen predecessor to be aborted.
     /// </param>
-    /// <param name="cancellationToken">Cancels the waiting.</param>
-    /// <exception cref="StaleTermException">A newer term, or the same token of another holder, has written.</exception>
-    /// <exception cref="NpgsqlException">The database refused, or a predecessor's statement still runs (55P03).</exception>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StaleTermException">
+    /// A newer term, or another holder with the same token, has already written.
+    /// </exception>
+    /// <exception cref="NpgsqlException">
+    /// The database returned an error, or a predecessor's statement is still running (55P03).
+    /// </exception>
     public static async Task<PostgresFencedTransaction> BeginAsync(
         NpgsqlDataSource dataSource, Term term, TimeSpan leaseDuration, CancellationToken cancellationToken = default)
     {
@@ -82,7 +88,8 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         {
             if (!WithFence.TryGetValue(dataSource, out _))
             {
-                // Looks first: a role that may only write, into tables that are there, cannot even ask for IF NOT EXISTS.
+                // Check for the table first: a role that may only write to existing tables cannot even run CREATE TABLE
+                // IF NOT EXISTS.
                 if (await connection.RunAsync([new("SELECT to_regclass('election_fence') IS NULL")], cancellationToken) is true)
                     await connection.RunAsync([new(Guard), new(Create)], cancellationToken);
                 WithFence.AddOrUpdate(dataSource, dataSource);
@@ -103,7 +110,8 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
                 }
                 catch (PostgresException exception) when (PostgresErrors.AskToRepeat(exception, repeated))
                 {
-                    // The one before wrote while this one waited for it: now it sees what was written.
+                    // The previous transaction wrote the row while this one was waiting for it. The retry sees that
+                    // write.
                     await transaction.DisposeAsync();
                 }
             }
@@ -117,14 +125,14 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         }
     }
 
-    /// <summary>Commits. Until then nothing of the transaction is seen by others.</summary>
+    /// <summary>Commits the transaction. Its changes are not visible to other sessions until then.</summary>
     public Task CommitAsync(CancellationToken cancellationToken = default)
     {
         using var detached = CallerContext.Leave();
         return _transaction.CommitAsync(cancellationToken);
     }
 
-    /// <summary>Rolls back what was not committed, and gives the connection back.</summary>
+    /// <summary>Rolls back the transaction if it was not committed, and returns the connection to the pool.</summary>
     public async ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();

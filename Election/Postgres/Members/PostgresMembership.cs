@@ -2,45 +2,57 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>The members of every election, in the table <c>node_records</c>.</summary>
+/// <summary>Stores the members of every election in the table <c>node_records</c>.</summary>
 internal sealed class PostgresMembership(PooledStatements pool, StandingMembers standing) : IMembership
 {
-    /// <summary>What members say of themselves, one row each.</summary>
+    /// <summary>The status that the members report, as one row per member.</summary>
     private const string Said = """
-        unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[], $6::int[], $7::text[]) AS b (election, id, instance_id, status, term, priority, address)
+        unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[], $6::int[], $7::text[])
+            AS b (election, id, instance_id, status, term, priority, address)
         """;
 
-    /// <summary>A leader that was frozen may say so after it was succeeded: it is no leader once a newer term is there.</summary>
+    /// <summary>
+    /// The status to record. A leader that was frozen may report itself as the leader after it was replaced, so it is
+    /// recorded as a follower if a newer term exists.
+    /// </summary>
     private const string Status = """
-        CASE WHEN b.status = 'leader' AND EXISTS (SELECT FROM election_terms t WHERE t.election = b.election AND t.token > b.term) THEN 'follower' ELSE b.status END
+        CASE WHEN b.status = 'leader' AND EXISTS (
+            SELECT FROM election_terms t WHERE t.election = b.election AND t.token > b.term)
+            THEN 'follower' ELSE b.status END
         """;
 
     private const string Beat = $"""
         INSERT INTO node_records AS n
             (election, id, instance_id, status, last_heartbeat, term, priority, address, created_at, updated_at)
-        SELECT election, id, instance_id, {Status}, statement_timestamp(), term, priority, address, statement_timestamp(), statement_timestamp()
+        SELECT election, id, instance_id, {Status}, statement_timestamp(), term, priority, address,
+            statement_timestamp(), statement_timestamp()
         FROM {Said} ORDER BY election, id, instance_id
         ON CONFLICT (election, id, instance_id) DO UPDATE SET
             status = excluded.status, last_heartbeat = excluded.last_heartbeat, term = excluded.term,
             priority = excluded.priority, address = excluded.address, updated_at = excluded.updated_at
         """;
 
-    /// <summary>Of a member that is listed already, never waiting for a row that somebody else has locked.</summary>
+    /// <summary>
+    /// Records the heartbeat of a member that is already listed. It skips a row that another session has locked.
+    /// </summary>
     private const string BeatInLine = $"""
-        WITH mine AS (SELECT b.* FROM {Said} JOIN node_records n USING (election, id, instance_id) FOR UPDATE OF n SKIP LOCKED)
-        UPDATE node_records n SET status = {Status}, last_heartbeat = statement_timestamp(), term = b.term, priority = b.priority, address = b.address,
-            updated_at = statement_timestamp()
-        FROM mine b WHERE (n.election, n.id, n.instance_id) = (b.election, b.id, b.instance_id) AND {Sql.AsynchronousCommit} IS NOT NULL
+        WITH mine AS (SELECT b.* FROM {Said} JOIN node_records n USING (election, id, instance_id)
+            FOR UPDATE OF n SKIP LOCKED)
+        UPDATE node_records n SET status = {Status}, last_heartbeat = statement_timestamp(), term = b.term,
+            priority = b.priority, address = b.address, updated_at = statement_timestamp()
+        FROM mine b WHERE (n.election, n.id, n.instance_id) = (b.election, b.id, b.instance_id)
+            AND {Sql.AsynchronousCommit} IS NOT NULL
         """;
 
     /// <summary>
-    /// What a leader says of those who led before it: they may be dead, frozen or cut off, and could not say so
-    /// themselves. Never waiting for a row that somebody else has locked.
+    /// Marks the predecessors of a leader as followers, because a dead, frozen or partitioned node cannot update its
+    /// own row. It skips rows that another session has locked.
     /// </summary>
     private const string Succeed = $"""
         WITH past AS (
             SELECT n.election, n.id, n.instance_id FROM {Said} JOIN node_records n USING (election)
-            WHERE b.status = 'leader' AND n.status = 'leader' AND n.term < b.term AND (n.id, n.instance_id) <> (b.id, b.instance_id) FOR UPDATE OF n SKIP LOCKED)
+            WHERE b.status = 'leader' AND n.status = 'leader' AND n.term < b.term
+                AND (n.id, n.instance_id) <> (b.id, b.instance_id) FOR UPDATE OF n SKIP LOCKED)
         UPDATE node_records n SET status = 'follower', updated_at = statement_timestamp()
         FROM past WHERE (n.election, n.id, n.instance_id) = (past.election, past.id, past.instance_id)
         """;
@@ -51,7 +63,8 @@ internal sealed class PostgresMembership(PooledStatements pool, StandingMembers 
 
     private const string Stale = """
         DELETE FROM node_records n USING unnest($1::text[], $2::float8[]) AS a (election, seconds)
-        WHERE n.election = a.election AND n.last_heartbeat < clock_timestamp() - make_interval(secs => a.seconds) RETURNING n.election
+        WHERE n.election = a.election AND n.last_heartbeat < clock_timestamp() - make_interval(secs => a.seconds)
+            RETURNING n.election
         """;
 
     private static readonly Dictionary<string, Role> Roles = Enum.GetValues<Role>().ToDictionary(StatusOf);
@@ -76,7 +89,9 @@ internal sealed class PostgresMembership(PooledStatements pool, StandingMembers 
     public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
         (await _removals.AskAsync((election, nodeTimeout), cancellationToken))[election].Count();
 
-    /// <summary>A heartbeat for a session that waits next, and the question for all members.</summary>
+    /// <summary>
+    /// Creates the statements that are sent ahead of a wait: the member's heartbeat and the query for all members.
+    /// </summary>
     public static NpgsqlBatchCommand[] BeforeWait(Member self) => [Saying(BeatInLine, [self]), AllOf([self.Election])];
 
     public static Member Read(NpgsqlDataReader row) => new(
@@ -85,7 +100,7 @@ internal sealed class PostgresMembership(PooledStatements pool, StandingMembers 
 
     private static NpgsqlBatchCommand[] Beats(IEnumerable<Member> all)
     {
-        // Of one that says it twice the last word counts: a row is written once in a statement.
+        // A statement can update a row only once, so only the latest heartbeat of each member is kept.
         Member[] said = [.. all.Reverse().DistinctBy(m => (m.Election, m.Id))];
         NpgsqlBatchCommand[] succeed = said.Any(m => m.Role == Role.Leader) ? [Saying(Succeed, said)] : [];
         // Heartbeats are rewritten constantly, and must not make a new leader's commit wait for the disk twice.
@@ -98,7 +113,10 @@ internal sealed class PostgresMembership(PooledStatements pool, StandingMembers 
 
     private static NpgsqlBatchCommand AllOf(IEnumerable<string> elections) => Sql.Of(All, elections.Column(e => e));
 
-    /// <summary>Others may write into the table: one date that .NET does not know must not hide all members.</summary>
+    /// <summary>
+    /// Reads a timestamp. Other clients may write to the table, and one value that .NET cannot represent must not fail
+    /// the whole member list.
+    /// </summary>
     private static DateTimeOffset TimeOf(NpgsqlDataReader reader, int column)
     {
         try

@@ -3,7 +3,8 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// What the elections of a process ask at the same time goes to the server in one request: whoever asks while a connection is awaited joins in.
+/// Combines concurrent calls from the elections of a process into one request to the server. A call joins the current
+/// request for as long as that request is waiting for a connection.
 /// </summary>
 internal sealed class SharedRequest<TAsked, TRow>(
     PooledStatements pool, Func<List<TAsked>, NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, TRow> row, Func<TRow, string> electionOf)
@@ -11,7 +12,9 @@ internal sealed class SharedRequest<TAsked, TRow>(
     private readonly Lock _gate = new();
     private Request? _open;
 
-    /// <summary>The rows of all who asked, by election.</summary>
+    /// <summary>
+    /// Adds an item to the current request and returns the rows for all of its callers, grouped by election.
+    /// </summary>
     public async ValueTask<ILookup<string, TRow>> AskAsync(TAsked asked, CancellationToken cancellationToken)
     {
         Request request;
@@ -43,7 +46,7 @@ internal sealed class SharedRequest<TAsked, TRow>(
         finally
         {
             Close(request);
-            // No failure that nobody would look at.
+            // An abandoned request ends as canceled, so that its exception does not go unobserved.
             request.GivenUp.Token.ThrowIfCancellationRequested();
         }
     }
@@ -55,7 +58,7 @@ internal sealed class SharedRequest<TAsked, TRow>(
         return request.Asked;
     }
 
-    /// <summary>It ends when nobody waits for it any more.</summary>
+    /// <summary>Removes one caller from the request, and cancels the request if no caller is left.</summary>
     private void GiveUp(Request request)
     {
         lock (_gate)
@@ -76,7 +79,7 @@ internal sealed class SharedRequest<TAsked, TRow>(
 
         public Task<ILookup<string, TRow>>? Answer { get; set; }
 
-        /// <summary>Never disposed, because the last may give up in the moment of the answer.</summary>
+        /// <summary>Never disposed, because the last caller may cancel just as the response arrives.</summary>
         public CancellationTokenSource GivenUp { get; } = new();
     }
 }

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace AspireElection.Jobs;
 
-/// <summary>The table <c>applied_migrations</c>, which decides what is pending.</summary>
+/// <summary>Accesses the table <c>applied_migrations</c>, which determines which files are pending.</summary>
 internal static class AppliedMigrations
 {
     private const string Create = """
@@ -14,7 +14,7 @@ internal static class AppliedMigrations
 
     private const string Insert = "INSERT INTO applied_migrations (file, checksum, term, node_id) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING RETURNING true";
 
-    /// <summary>The checksum of each applied file, by name.</summary>
+    /// <summary>Returns the checksum of each applied file, keyed by file name.</summary>
     public static async Task<Dictionary<string, string>> ReadAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
@@ -23,7 +23,10 @@ internal static class AppliedMigrations
             : [];
     }
 
-    /// <summary>Adds a row within the connection's transaction. If another transaction is adding the same name, this waits for its outcome.</summary>
+    /// <summary>
+    /// Adds a row within the connection's transaction. If another transaction is adding the same name, this waits for
+    /// its outcome.
+    /// </summary>
     /// <returns>False if the name is already recorded.</returns>
     public static async Task<bool> TryAddAsync(NpgsqlConnection connection, string name, string checksum, Term term, CancellationToken cancellationToken)
     {

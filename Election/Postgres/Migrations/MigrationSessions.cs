@@ -6,8 +6,8 @@ using Npgsql;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Labels the sessions that apply files with their term. A node that is frozen or cut off cannot cancel its statement, which would keep its locks,
-/// so the next holder of the lease ends that session.
+/// Labels each session that applies files with its term. A frozen or partitioned node cannot cancel its statement,
+/// which would keep its locks, so the next holder of the lease terminates that session.
 /// </summary>
 internal static class MigrationSessions
 {

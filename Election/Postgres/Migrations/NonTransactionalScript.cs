@@ -7,12 +7,14 @@ using Npgsql;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Applies a file that has the <see cref="SqlScript.Marker"/>. It cannot be atomic, so each step, which is a statement or the file's own transaction, is recorded
-/// when it has succeeded, and a retry continues after it.
+/// Applies a file that has the <see cref="SqlScript.Marker"/>. Such a file cannot be atomic, so each step (a single
+/// statement or an explicit transaction in the file) is recorded when it succeeds, and a retry resumes after the last
+/// recorded step.
 /// </summary>
 internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDataSource database, Term term, TimeSpan lease)
 {
-    // Waiting for the lock would hold a snapshot, for which CREATE INDEX CONCURRENTLY in the other session waits in turn.
+    // A blocking wait for the lock would hold a snapshot, and CREATE INDEX CONCURRENTLY in the other session would wait
+    // for that snapshot.
     private const string Lock = """
         SELECT pg_try_advisory_lock(hashtextextended('AspireElection migration ' || $1, 0)),
             CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', false) END
@@ -83,7 +85,9 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
 
     private static bool ChangesSettings(SqlStatement statement) => statement.Is("SET") || statement.Is("RESET") || SetConfig().IsMatch(statement.Text);
 
-    /// <summary>A failed concurrent build leaves an invalid index, which IF NOT EXISTS would accept as a success.</summary>
+    /// <summary>
+    /// A failed concurrent build leaves an invalid index, which IF NOT EXISTS would accept as a success.
+    /// </summary>
     private static async Task DropInvalidIndexAsync(NpgsqlConnection connection, ScriptSession session, SqlStatement statement, CancellationToken cancellationToken)
     {
         if (ConcurrentIndex().Match(statement.Text) is { Success: true, Groups: var names }
@@ -107,11 +111,13 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
             yield return [.. step, new SqlStatement("COMMIT", "COMMIT ", step[^1].Line)];
     }
 
-    /// <summary>The server ends the session of a frozen process, and with it the lock.</summary>
+    /// <summary>
+    /// Sets idle timeouts, so that the server ends the session of a frozen process and releases its lock.
+    /// </summary>
     private async Task LimitSilenceAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         await connection.RunAsync([Sql.Of(Timeouts, Sql.Milliseconds(lease * 3))], cancellationToken);
 
-    /// <summary>Uses a second connection, which the file's settings do not affect.</summary>
+    /// <summary>Runs a fenced write on a second connection, which the file's settings do not affect.</summary>
     private async Task FencedAsync(Func<NpgsqlConnection, Task> write, CancellationToken cancellationToken)
     {
         await using var fenced = await PostgresFencedTransaction.BeginAsync(database, term, lease, cancellationToken);

@@ -5,7 +5,7 @@ namespace AspireElection.Jobs;
 
 /// <summary>Sends the statements of a file over one connection.</summary>
 /// <param name="connection">An open connection.</param>
-/// <param name="lease">How long the server tolerates silence inside a transaction.</param>
+/// <param name="lease">How long a transaction may be idle before the server aborts it.</param>
 internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan lease)
 {
     private const int BatchSize = 500;
@@ -51,7 +51,8 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan lease)
 
     private async Task CopyAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
-        // Npgsql 10 changed this method's return type, so a direct call would bind to only one of the supported versions.
+        // Npgsql 10 changed this method's return type, so a direct call would bind to only one of the supported
+        // versions.
         var begin = typeof(NpgsqlConnection).GetMethod(nameof(NpgsqlConnection.BeginTextImportAsync), [typeof(string), typeof(CancellationToken)])!;
         var started = begin.CreateDelegate<Func<string, CancellationToken, Task>>(connection)(statement.Text, cancellationToken);
         await started;

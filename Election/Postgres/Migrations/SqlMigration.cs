@@ -6,21 +6,30 @@ using System.Text.RegularExpressions;
 namespace AspireElection.Jobs;
 
 /// <summary>A SQL file that changes a database.</summary>
-/// <param name="File">The name under which it is recorded, such as <c>0001_products.sql</c>.</param>
-/// <param name="Sql">Its text, which runs in one transaction.</param>
+/// <param name="File">The name under which the file is recorded, such as <c>0001_products.sql</c>.</param>
+/// <param name="Sql">The text of the file, which runs in one transaction.</param>
 public sealed partial record SqlMigration(string File, string Sql)
 {
     private const string Extension = ".sql";
     private const int NumberWidth = 40;
 
-    /// <summary>Detects a change after the file was applied. The marker line does not count, so that it can be added to a file that some databases already have.</summary>
+    /// <summary>
+    /// Detects a change after the file was applied. The marker line is excluded, so that it can be added to a file that
+    /// some databases have already applied.
+    /// </summary>
     internal string Checksum =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Sql.ReplaceLineEndings("\n").Replace(SqlScript.Marker + "\n", "", StringComparison.Ordinal))));
 
-    /// <summary>Whether bytes were replaced in decoding. Such a file is refused only if it is pending, because an earlier release may have applied it.</summary>
+    /// <summary>
+    /// Whether invalid bytes were replaced during decoding. Such a file is rejected only if it is pending, because an
+    /// earlier release may have applied it.
+    /// </summary>
     internal bool HasInvalidBytes { get; private init; }
 
-    /// <summary>Reads the <c>.sql</c> files of a folder, ordered by name with numbers compared by value. Subfolders and names that begin with a dot are ignored.</summary>
+    /// <summary>
+    /// Reads the <c>.sql</c> files of a folder, ordered by name with numbers compared by value. Subfolders and names
+    /// that begin with a dot are ignored.
+    /// </summary>
     /// <param name="folder">An absolute path, or one relative to the application's folder.</param>
     /// <exception cref="DirectoryNotFoundException">The folder does not exist.</exception>
     /// <exception cref="InvalidOperationException">The folder has SQL files only in subfolders.</exception>
@@ -40,9 +49,13 @@ public sealed partial record SqlMigration(string File, string Sql)
             .Where(file => IsSql(file) && !file.Split(Path.DirectorySeparatorChar).Any(part => part.StartsWith('.')));
     }
 
-    /// <summary>Reads the embedded <c>.sql</c> resources of an assembly, ordered by name with numbers compared by value.</summary>
+    /// <summary>
+    /// Reads the embedded <c>.sql</c> resources of an assembly, ordered by name with numbers compared by value.
+    /// </summary>
     /// <param name="assembly">The assembly that embeds them.</param>
-    /// <param name="prefix">The part of each resource name before the file name, such as <c>Shop.Migrations.</c></param>
+    /// <param name="prefix">
+    /// The part of each resource name before the file name, such as <c>Shop.Migrations.</c>
+    /// </param>
     public static IReadOnlyList<SqlMigration> InAssembly(Assembly assembly, string prefix)
     {
         ArgumentNullException.ThrowIfNull(assembly);
@@ -56,7 +69,7 @@ public sealed partial record SqlMigration(string File, string Sql)
         }));
     }
 
-    /// <summary>The last file's name and a hash of all files.</summary>
+    /// <summary>Returns a version that consists of the last file's name and a hash of all files.</summary>
     internal static string VersionOf(IReadOnlyList<SqlMigration> migrations)
     {
         var content = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', migrations.Select(m => m.File + m.Checksum))));

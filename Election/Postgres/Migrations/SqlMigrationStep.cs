@@ -7,10 +7,10 @@ using Npgsql;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Applies the SQL files that a database lacks, each in one fenced transaction.</summary>
+/// <summary>Applies the pending SQL files to a database, each in one fenced transaction.</summary>
 /// <param name="election">The name of the election, for the log.</param>
-/// <param name="findDatabase">Null if the host has no database.</param>
-/// <param name="files">In the order in which they are applied.</param>
+/// <param name="findDatabase">Resolves the data source. Null if the host has no database.</param>
+/// <param name="files">The files, in the order in which they are applied.</param>
 /// <param name="lease">The election's lease duration.</param>
 /// <param name="logger">The election's logger.</param>
 internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? findDatabase, IReadOnlyList<SqlMigration> files, TimeSpan lease, ILogger logger) : IMigrationStep
@@ -37,7 +37,7 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
-            // The run meets the same error, and records it.
+            // The migration run will hit the same error and record it.
             return false;
         }
     }
@@ -74,7 +74,9 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
         }
     }
 
-    /// <summary>All steps share one table, whose key is the file name.</summary>
+    /// <summary>
+    /// Rejects different files with the same name, because all steps share one table whose key is the file name.
+    /// </summary>
     private static void ThrowIfAmbiguous(IEnumerable<SqlMigration> all)
     {
         if (all.DistinctBy(file => (file.File, file.Checksum)).CountBy(file => file.File).FirstOrDefault(name => name.Value > 1).Key is { } duplicate)
@@ -108,13 +110,14 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
     {
         await using var fenced = await PostgresFencedTransaction.BeginAsync(Database, term, lease, cancellationToken);
         await MigrationSessions.LabelAsync(fenced.Connection, term, isLocal: true, cancellationToken);
-        // The row comes first, before the file can change the search path or the role. Its key also excludes a leader of an earlier release,
-        // which migrates under another lease.
+        // The row is inserted first, before the file can change the search path or the role. Its primary key also
+        // excludes a leader of an earlier release, which migrates under a different lease.
         if (!await AppliedMigrations.TryAddAsync(fenced.Connection, script.Migration.File, script.Migration.Checksum, term, cancellationToken))
             return;
         await new ScriptSession(fenced.Connection, lease).RunInTransactionAsync(script.Statements, cancellationToken);
         await fenced.CommitAsync(cancellationToken);
-        // Such a pool keeps temporary tables, and relies on settings from its connection initializer, which were just reset.
+        // A pool that does not reset connections keeps temporary tables, and relies on settings from its connection
+        // initializer, which were just reset.
         if (new NpgsqlConnectionStringBuilder(Database.ConnectionString) is { NoResetOnClose: true } or { Multiplexing: true })
             Database.Clear();
     }

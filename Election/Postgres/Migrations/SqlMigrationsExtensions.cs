@@ -8,19 +8,27 @@ namespace AspireElection.Hosting;
 public static class SqlMigrationsExtensions
 {
     /// <summary>
-    /// Adds a step to the job <c>migrations</c> that applies the <c>.sql</c> files of a folder to the host's <see cref="NpgsqlDataSource"/>, or else to the database of
-    /// <c>UsePostgres(name)</c>. Each file is applied once, in the order of the names, with numbers compared by value. A missing database is created.
+    /// Adds a step to the job <c>migrations</c> that applies the <c>.sql</c> files of a folder to the host's
+    /// <see cref="NpgsqlDataSource"/>, or else to the database of <c>UsePostgres(name)</c>. Each file is applied once,
+    /// in the order of the names, with numbers compared by value. A missing database is created.
     /// </summary>
     /// <remarks>
-    /// Each file is one fenced transaction, unless its first line is <c>-- aspire-election:no-transaction</c>. The table <c>applied_migrations</c> records what was applied.
-    /// A file that was changed afterwards, or that cannot be applied as it is written, fails the job before any file is applied.
+    /// Each file is one fenced transaction, unless its first line is <c>-- aspire-election:no-transaction</c>. The
+    /// table <c>applied_migrations</c> records what was applied. A file that was changed afterwards, or that cannot be
+    /// applied as it is written, fails the job before any file is applied.
     /// </remarks>
     /// <param name="election">The election, which may use any store.</param>
-    /// <param name="folder">An absolute path, or one relative to the application's folder, to which the build must copy the files. Default <c>Migrations</c>.</param>
+    /// <param name="folder">
+    /// An absolute path, or one relative to the application's folder, to which the build must copy the files. Default
+    /// <c>Migrations</c>.
+    /// </param>
     public static ElectionBuilder AddSqlMigrations(this ElectionBuilder election, string folder = "Migrations") =>
         election.AddSqlMigrations(_ => SqlMigration.InFolder(folder));
 
-    /// <summary>Adds a step to the job <c>migrations</c> that applies SQL from any source, such as <see cref="SqlMigration.InAssembly"/>, once and in the given order.</summary>
+    /// <summary>
+    /// Adds a step to the job <c>migrations</c> that applies SQL from any source, such as
+    /// <see cref="SqlMigration.InAssembly"/>, once and in the given order.
+    /// </summary>
     /// <param name="election">The election, which may use any store.</param>
     /// <param name="files">Called once, when the election is created.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
@@ -33,7 +41,9 @@ public static class SqlMigrationsExtensions
             name, FindDatabase(services, name), files(services), CandidateFactory.OptionsOf(services, name).LeaseDuration, CandidateFactory.LoggerOf(services)));
     }
 
-    /// <summary>The data source is resolved only for a run, so that an invalid connection string fails the job and not the host.</summary>
+    /// <summary>
+    /// The data source is resolved only for a run, so that an invalid connection string fails the job and not the host.
+    /// </summary>
     private static Func<NpgsqlDataSource>? FindDatabase(IServiceProvider services, string election) =>
         services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource)) ? services.GetRequiredService<NpgsqlDataSource>
         : services.GetKeyedService<ElectionDatabase>(election) is { } database ? () => database.Find(services)

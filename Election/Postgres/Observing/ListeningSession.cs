@@ -4,7 +4,10 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A session that looks at seats, and hears of those that have changed or are free. The simulation has its own.</summary>
+/// <summary>
+/// A session that reads leases and receives notifications when they change or are released. The simulation has a
+/// separate implementation.
+/// </summary>
 internal interface IListeningSession : IAsyncDisposable
 {
     Task OpenAsync(Action<string> changed, Action<string> free, CancellationToken cancellationToken);
@@ -18,10 +21,12 @@ internal interface IListeningSession : IAsyncDisposable
 internal sealed class ListeningSession(StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, TimeProvider clock)
     : IListeningSession
 {
-    /// <summary>Tells all observers to look at the seats of these elections.</summary>
+    /// <summary>Notifies all observers that the leases of the given elections have changed.</summary>
     public const string Tell = $"SELECT count(pg_notify('{Channel}', e)::text) FROM unnest($1::text[]) AS e";
 
-    /// <summary>Tells all who wait for these seats that they are free, where nothing else wakes them.</summary>
+    /// <summary>
+    /// Notifies waiting candidates that the given leases were released, for when no lock release wakes them.
+    /// </summary>
     public const string TellFree = $"SELECT count(pg_notify('{FreeChannel}', e)::text) FROM unnest($1::text[]) AS e";
 
     private const string Channel = "aspire_election";
@@ -38,7 +43,7 @@ internal sealed class ListeningSession(StoreConnections connections, PoolerCheck
         }
         catch (PostgresException) when (connection.State == ConnectionState.Open)
         {
-            // As when the queue is full. Who is not told looks by itself, a little later.
+            // NOTIFY can fail, for example if the queue is full. Listeners then find the change with their next poll.
         }
     }
 

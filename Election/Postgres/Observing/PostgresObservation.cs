@@ -4,8 +4,8 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// One listening session for all observers of a store. Changes of a seat are told by NOTIFY; behind it is a poll,
-/// which sees a leader whose session ended without a successor.
+/// Shares one listening session among all observers of a store. Lease changes arrive through NOTIFY. A fallback poll
+/// detects a leader whose session ended without a successor.
 /// </summary>
 internal sealed class PostgresObservation(Func<IListeningSession> newSession, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
 {
@@ -22,7 +22,9 @@ internal sealed class PostgresObservation(Func<IListeningSession> newSession, Po
 
     public ISeatWatch WatchOf(ObservedSeat seat) => new Watch(this, seat);
 
-    /// <summary>What a waiting session has seen. It will look again soon enough, so that a poll would only cost.</summary>
+    /// <summary>
+    /// Reports a lease that a waiting session has read. That session reads it again soon, so the next poll is skipped.
+    /// </summary>
     public void Told(SeenSeat seen)
     {
         if (seen.Sighting.Leader is null || seen.Lease < LongestPoll || !_watches.TryGetValue(seen.Election, out var watch))
@@ -31,12 +33,16 @@ internal sealed class PostgresObservation(Func<IListeningSession> newSession, Po
         watch.See(seen.Sighting);
     }
 
-    /// <summary>From now on <paramref name="free"/> is called with each election whose seat was given back, unless a message is lost.</summary>
+    /// <summary>
+    /// Registers <paramref name="free"/> to be called with each election whose lease is
+    /// released. Notifications can be lost.
+    /// </summary>
     public void Listen(Action<string> free) => Change(() => _free = _free - free + free);
 
     public async ValueTask DisposeAsync()
     {
-        // Neither is waited for long: to cancel a statement the client asks the server, which may stand still.
+        // The cancellation is not awaited and the wait for the loop is bounded, because canceling a statement needs a
+        // response from the server, which may be unresponsive.
         _ = _closing.CancelAsync();
         _wake.Set();
         await (_listening ?? Task.CompletedTask).WaitAsync(SeatKeeper.CloseLimit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -81,7 +87,9 @@ internal sealed class PostgresObservation(Func<IListeningSession> newSession, Po
             _asked.Add(election);
     }
 
-    /// <summary>The elections to look at now; null ends the session, because nobody needs it any more.</summary>
+    /// <summary>
+    /// Returns the elections to read now, or null if the session is no longer needed and should close.
+    /// </summary>
     private List<string>? Wanted(ref long pollAt)
     {
         lock (_gate)
@@ -105,7 +113,7 @@ internal sealed class PostgresObservation(Func<IListeningSession> newSession, Po
         }
     }
 
-    /// <summary>Tells the observers, and answers how soon to look again.</summary>
+    /// <summary>Notifies the observers and returns the delay until the next poll.</summary>
     private TimeSpan See(List<SeenSeat> seats)
     {
         foreach (var seen in seats)
@@ -148,7 +156,7 @@ internal sealed class PostgresObservation(Func<IListeningSession> newSession, Po
 
         public void See(Sighting sighting)
         {
-            // A free seat has no end that could have moved.
+            // A free lease has no expiry that could have changed, so there is nothing to report.
             if (sighting.Leader is null && Newest is { Leader: null } last && last.Released == sighting.Released)
                 return;
             Newest = sighting;

@@ -3,16 +3,20 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>What is seen of a seat, and the lease of its last term where there was one.</summary>
+/// <summary>The observed state of a lease, and the lease duration of its last term if there was one.</summary>
 internal sealed record SeenSeat(string Election, Sighting Sighting, TimeSpan? Lease);
 
-/// <summary>Who holds the seats. A term counts only while its own backend holds the lock: the row of a killed leader stays.</summary>
+/// <summary>
+/// Queries the holders of leases. A term is active only while its backend holds the lock, because the row of a killed
+/// leader remains.
+/// </summary>
 internal static class SeatQuery
 {
     private const string Text = """
         SELECT election, token, node_id, incarnation, address, since, lease_ms, released_token = token AS released,
             (backend_pid, lock_key) IN (
-                SELECT pid, classid::bigint << 32 | objid::bigint FROM pg_locks WHERE locktype = 'advisory' AND granted AND objsubid = 1
+                SELECT pid, classid::bigint << 32 | objid::bigint FROM pg_locks
+                    WHERE locktype = 'advisory' AND granted AND objsubid = 1
                 AND database = (SELECT oid FROM pg_database WHERE datname = current_database())) IS TRUE AS held
         FROM unnest($1::text[]) AS e (election) LEFT JOIN election_terms USING (election)
         """;
@@ -27,7 +31,7 @@ internal static class SeatQuery
         var leader = row.GetBoolean(8) && !released
             ? new Leader(row.GetString(2), row.GetString(3), row[4] as string, row.GetInt64(1), row.GetFieldValue<DateTimeOffset>(5))
             : null;
-        // The last heartbeat is known to the server alone, so the whole lease may be left.
+        // Only the server knows the time of the last heartbeat, so assume that the full lease duration remains.
         return new SeenSeat(row.GetString(0), new Sighting(leader, clock.After(lease), released), lease);
     }
 }

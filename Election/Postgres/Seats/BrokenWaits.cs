@@ -3,15 +3,15 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// The terms that held when waits for them broke off. Who waits looks at the seat only now and then; its leader may have
-/// renewed until the moment at which the server was gone. A server that comes back without its data is to be believed
-/// only a lease after that.
+/// Remembers the terms that were active when a wait for them was interrupted. A waiting candidate reads the lease only
+/// occasionally, so the leader may have renewed it until the moment the server went down. If the server comes back
+/// without its data, it can be trusted only one lease duration after that moment.
 /// </summary>
 internal sealed class BrokenWaits(TimeProvider clock)
 {
     private readonly Dictionary<string, Sighting> _known = new(StringComparer.Ordinal);
 
-    /// <summary>The session on which it waited is gone.</summary>
+    /// <summary>Records that the session on which the candidate was waiting has been lost.</summary>
     public void BrokeOff(Candidacy candidacy)
     {
         var until = clock.After(candidacy.LeaseDuration);
@@ -19,7 +19,7 @@ internal sealed class BrokenWaits(TimeProvider clock)
             candidacy.Saw(_known[candidacy.Election] = seen with { EndsAt = until });
     }
 
-    /// <summary>Tells a candidate that stands anew.</summary>
+    /// <summary>Passes the remembered term on to a candidate that starts a new campaign.</summary>
     public void Remind(Candidacy candidacy)
     {
         if (!_known.TryGetValue(candidacy.Election, out var known))

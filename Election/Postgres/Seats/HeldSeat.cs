@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A seat that the session of a process holds, perhaps together with others.</summary>
+/// <summary>A lease that this process holds. One session may hold several leases.</summary>
 internal sealed class HeldSeat(Candidacy candidacy, long token, long endsAt)
 {
     private readonly TaskCompletionSource _free = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -9,27 +9,27 @@ internal sealed class HeldSeat(Candidacy candidacy, long token, long endsAt)
 
     public Term Term { get; } = new(candidacy.Election, candidacy.Id, token);
 
-    /// <summary>The longest lease that this term was given; its row says the same.</summary>
+    /// <summary>The longest lease duration that this term was granted. The term's row has the same value.</summary>
     public TimeSpan Lease { get; set; } = candidacy.LeaseDuration;
 
     /// <summary>
-    /// When it runs out because nobody asked for its renewal: the session lives on with the others, and would keep the seat of one that
-    /// has stopped.
+    /// The timestamp at which the lease expires unless it is renewed. Renewals of other leases keep the session alive,
+    /// so without this expiry the session would keep the lease of a leader that has stalled.
     /// </summary>
     public long EndsAt { get; set; } = endsAt;
 
-    /// <summary>Given back, lost or run out: never again renewed.</summary>
+    /// <summary>Whether the lease was released, was lost, or has expired. It is never renewed after that.</summary>
     public bool IsOver { get; set; }
 
-    /// <summary>Its leader gave it back, and did not just fall silent.</summary>
+    /// <summary>Whether the leader released the lease explicitly, as opposed to no longer renewing it.</summary>
     public bool IsGivenBack { get; set; }
 
-    /// <summary>Completes when others can have it.</summary>
+    /// <summary>Completes when other candidates can acquire the lease.</summary>
     public Task Free => _free.Task;
 
     public void SetFree() => _free.TrySetResult();
 
-    /// <summary>Has its leader renew at once, and so find that the term is over.</summary>
+    /// <summary>Makes the leader renew immediately, so that it discovers that the term has ended.</summary>
     public void TellLeader()
     {
         try
@@ -38,7 +38,7 @@ internal sealed class HeldSeat(Candidacy candidacy, long token, long endsAt)
         }
         catch (Exception)
         {
-            // The callback of one must not keep the others from being told.
+            // A failing callback must not prevent the other leaders from being notified.
         }
     }
 }

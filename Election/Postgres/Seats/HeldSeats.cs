@@ -2,9 +2,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>The seats that the session of a process holds: one heartbeat renews them all, and each is given back when its term is over.</summary>
-/// <param name="clock">When a seat runs out.</param>
-/// <param name="changed">Called when there is something to do, outside all locks.</param>
+/// <summary>
+/// The leases that one session holds. A single heartbeat renews all of them, and each is released when its term ends.
+/// </summary>
+/// <param name="clock">Measures lease expiry.</param>
+/// <param name="changed">Called outside all locks when there is work to do.</param>
 internal sealed class HeldSeats(TimeProvider clock, Action changed)
 {
     private readonly Lock _gate = new();
@@ -13,10 +15,12 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
     private TaskCompletionSource<RenewAnswer>? _beat;
     private TimeSpan _longestLease;
 
-    // Not later than the next seat runs out: until then a turn looks at none of the thousands.
+    // A lower bound for the next expiry. Until then, a loop iteration does not have to scan thousands of leases.
     private long _endAt = long.MaxValue;
 
-    /// <summary>Whether the server knows of any, also of those that are still to be given back.</summary>
+    /// <summary>
+    /// Whether the session holds no leases on the server, including those that are waiting to be released.
+    /// </summary>
     public bool IsEmpty { get { lock (_gate) return _held.Count + _ended.Count == 0; } }
 
     public void Add(HeldSeat seat)
@@ -34,7 +38,7 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
             return _held.GetValueOrDefault(term);
     }
 
-    /// <summary>The answer to a heartbeat that is sent after this call.</summary>
+    /// <summary>Requests a renewal, and returns the result of a heartbeat that is sent after this call.</summary>
     public Task<RenewAnswer> Renew(HeldSeat seat, TimeSpan lease)
     {
         Task<RenewAnswer> answer;
@@ -52,7 +56,10 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
         return answer;
     }
 
-    /// <summary>Everybody who asked for a heartbeat until now, and the longest lease that any of them wants; null when nobody did.</summary>
+    /// <summary>
+    /// Removes and returns the pending heartbeat request with the longest lease duration that was requested, or returns
+    /// null if no renewal is pending.
+    /// </summary>
     public (TaskCompletionSource<RenewAnswer> Asked, TimeSpan Lease)? NextBeat()
     {
         lock (_gate)
@@ -63,7 +70,9 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
         }
     }
 
-    /// <summary>Ends a term and has its seat given back; completes when it is, or when the session has ended.</summary>
+    /// <summary>
+    /// Ends a term and queues its lease for release. The task completes when the lease is released or the session ends.
+    /// </summary>
     public Task Release(HeldSeat seat, bool isGivenBack)
     {
         lock (_gate)
@@ -76,7 +85,10 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
         return seat.Free;
     }
 
-    /// <summary>Seats to be given back: of terms that are over, and of those that nobody has renewed for a lease.</summary>
+    /// <summary>
+    /// Removes and returns the leases to release: those whose term has ended, and those that were not renewed for one
+    /// lease duration.
+    /// </summary>
     public List<HeldSeat> NextEnded()
     {
         List<HeldSeat> silent = [], ended;
@@ -97,14 +109,16 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
         return ended;
     }
 
-    /// <summary>They could not be given back, and still are to be.</summary>
+    /// <summary>Queues leases again after an attempt to release them failed.</summary>
     public void GiveBackAgain(List<HeldSeat> seats)
     {
         lock (_gate)
             _ended.AddRange(seats);
     }
 
-    /// <summary>The session is gone, and all seats with it: their leaders, who are to be told.</summary>
+    /// <summary>
+    /// Ends all terms because the session was lost, and returns the leases whose leaders must be notified.
+    /// </summary>
     public List<HeldSeat> Lose()
     {
         lock (_gate)
@@ -118,7 +132,7 @@ internal sealed class HeldSeats(TimeProvider clock, Action changed)
         }
     }
 
-    /// <summary>Until when there is nothing to do.</summary>
+    /// <summary>Returns the timestamp at which there is next work to do.</summary>
     public long NextAt()
     {
         lock (_gate)

@@ -1,19 +1,19 @@
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Waits inside the server for the ends of those sessions that hold the seats which are wanted here: one session for each, whatever the number of
-/// its seats. Only the keeper's loop uses this.
+/// Waits inside the server for the end of each session that holds a lease that this process wants. It uses one session
+/// per holder, however many leases that holder has. Only the loop of the <see cref="SeatKeeper"/> uses this class.
 /// </summary>
 internal sealed class HolderWatches(SeatKeeper keeper, SeatLines lines)
 {
-    /// <summary>By holder; null while the session is being opened.</summary>
+    /// <summary>The waiting sessions by holder key. A value is null while its session is being opened.</summary>
     private readonly Dictionary<long, ISeatSession?> _sessions = [];
 
     private enum Outcome { GoesOn, HolderEnded, Broke }
 
     public bool IsEmpty => _sessions.Count == 0;
 
-    /// <summary>Waits for those who hold the seats now, and no more for others.</summary>
+    /// <summary>Starts waiting for the current holders, and aborts the waits for all others.</summary>
     public void Arrange()
     {
         foreach (var (_, vain) in _sessions.Where(s => !lines.ByHolder.ContainsKey(s.Key)))
@@ -22,7 +22,7 @@ internal sealed class HolderWatches(SeatKeeper keeper, SeatLines lines)
             _ = StepAsync(holder, keeper.Lend());
     }
 
-    /// <summary>Opens the session, or waits once.</summary>
+    /// <summary>Opens the session if there is none, or else runs one wait statement.</summary>
     private async Task StepAsync(long holder, ISeatSession? session)
     {
         _sessions[holder] = session;
@@ -37,7 +37,7 @@ internal sealed class HolderWatches(SeatKeeper keeper, SeatLines lines)
         }
         catch (Exception)
         {
-            // Whatever it was: who waits asks for itself, and is told then.
+            // The error is not reported here. The waiting candidates retry, and receive the error if it persists.
             outcome = Outcome.Broke;
         }
 

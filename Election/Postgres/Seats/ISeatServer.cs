@@ -2,45 +2,71 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>What seats need of the server. The simulation has a server of its own behind this; all above it is what runs in production.</summary>
+/// <summary>
+/// The server operations that leases need. The simulation replaces this interface, and all code above it is production
+/// code.
+/// </summary>
 internal interface ISeatServer
 {
-    /// <summary>Opens a session that is ready to take seats with the lease of <paramref name="first"/>; creates the tables where they are missing.</summary>
+    /// <summary>
+    /// Opens a session that can acquire leases with the lease duration of <paramref name="first"/>, and creates any
+    /// missing tables.
+    /// </summary>
     Task<ISeatSession> OpenAsync(Candidacy first, CancellationToken cancellationToken);
 
-    /// <summary>From now on <paramref name="free"/> is called with each election whose seat was given back beside others, unless a message is lost.</summary>
+    /// <summary>
+    /// Registers <paramref name="free"/> to be called with each election whose lease is released
+    /// by a session that still holds other leases. Notifications can be lost.
+    /// </summary>
     void Listen(Action<string> free);
 
-    /// <summary>Writes down that the term has a longer lease.</summary>
+    /// <summary>Persists a longer lease duration for the term.</summary>
     Task LongerLeaseAsync(Term term, TimeSpan lease, CancellationToken cancellationToken);
 }
 
 /// <summary>
-/// A session that takes and holds seats, or waits for the end of another one that does. It never waits while it holds one: the server could not
-/// end it then, however silent it is.
+/// A session that either acquires and holds leases, or waits for another such session to end. It never waits while it
+/// holds a lease, because the server's idle timeout cannot end a session that is running a statement.
 /// </summary>
 internal interface ISeatSession : IAsyncDisposable
 {
     bool IsOpen { get; }
 
-    /// <summary>Takes those seats that are free; the answers are in the order of the wishes. Never to be asked for one that it holds.</summary>
+    /// <summary>
+    /// Acquires the leases that are free and returns the results in request order. Must not be called for a lease that
+    /// this session holds.
+    /// </summary>
     Task<TakeAnswer[]> TakeAsync(IReadOnlyList<Wish> wishes);
 
-    /// <summary>Of no effect for seats that are free. Where it holds no other, who waits for its end is woken.</summary>
+    /// <summary>
+    /// Releases leases, and ignores those that are already free. If the session holds no other lease, the sessions that
+    /// are waiting for it are woken.
+    /// </summary>
     Task GiveBackAsync(IReadOnlyList<HeldSeat> seats, bool isLast);
 
-    /// <summary>Tells other processes who waits here, for as long as this session lives, and all observers to look at these seats.</summary>
+    /// <summary>
+    /// Publishes this process's waiting candidates for the lifetime of this session, and notifies all observers that
+    /// the leases of the given elections have changed.
+    /// </summary>
     Task TellAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections);
 
-    /// <summary>One heartbeat for all seats; false when another backend answered, one that holds none of them.</summary>
+    /// <summary>
+    /// Renews all leases with one heartbeat. Returns false if a different backend, which holds none of them, responded.
+    /// </summary>
     Task<bool> BeatAsync(TimeSpan lease);
 
-    /// <summary>Waits until the holder's lock is free, unless it has let one of these seats go. False when that took too long for one statement.</summary>
+    /// <summary>
+    /// Waits until the holder's lock is free, unless the holder has already released one of the requested leases.
+    /// Returns false if the statement timed out.
+    /// </summary>
     Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting);
 
-    /// <summary>Until it is woken or it is time, or with the reason as soon as the session has ended. Not thrown: two lead for as long as that takes.</summary>
+    /// <summary>
+    /// Waits until the signal is set or the deadline passes. If the session ends, returns the error immediately. The
+    /// error is not thrown, because there may be two leaders for as long as throwing takes.
+    /// </summary>
     Task<Exception?> IdleAsync(Wake wake, long until);
 
-    /// <summary>Ends whatever is under way, and with it the session. Never blocks.</summary>
+    /// <summary>Cancels the running statement, which also ends the session. Never blocks.</summary>
     void Abort();
 }

@@ -2,7 +2,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>The seats of one store: those with one lease share their sessions.</summary>
+/// <summary>Manages the leases of one store. Elections with the same lease duration share their sessions.</summary>
 internal sealed class PostgresSeats(ISeatServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
@@ -23,14 +23,17 @@ internal sealed class PostgresSeats(ISeatServer server, PostgresErrors errors, T
         return await keeper.AcquireAsync(candidacy, cancellationToken);
     }
 
-    /// <summary>Renews by a heartbeat that is sent after this call, together with all who asked by then.</summary>
+    /// <summary>
+    /// Renews a lease with a heartbeat that is sent after this call and is shared by all pending renewals.
+    /// </summary>
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan lease, CancellationToken cancellationToken)
     {
         if (Find(term) is not var (held, seat))
             return RenewAnswer.Lost;
         if (lease > seat.Lease)
         {
-            // Before the server keeps the session for longer: who waits out the term must not be told too little.
+            // The longer duration is persisted before the session timeout is extended. Otherwise, a candidate that
+            // waits for the term to expire could read a duration that is too short.
             await server.LongerLeaseAsync(term, lease, cancellationToken);
             seat.Lease = lease;
         }
@@ -48,11 +51,13 @@ internal sealed class PostgresSeats(ISeatServer server, PostgresErrors errors, T
         }
         catch (TimeoutException)
         {
-            // The server hangs: it is given back as soon as it goes on, or with the end of the session.
+            // The server is unresponsive. The lease is released when the server recovers or the session ends.
         }
     }
 
-    /// <summary>Ends all waiting, and closes every session and with it every seat; bounded.</summary>
+    /// <summary>
+    /// Cancels all pending acquisitions and closes every session, which frees all leases. Completes in bounded time.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)

@@ -4,8 +4,9 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// The one loop behind all seats of a process that have the same lease. It owns their session and their lines; others post what they want
-/// changed. So nothing changes between a question to the server and its answer.
+/// Runs the single loop that manages all leases of a process that have the same lease duration. The loop owns their
+/// session and their queues, and other threads post changes to it. As a result, no state changes between a request to
+/// the server and its response.
 /// </summary>
 internal sealed class SeatKeeper : IAsyncDisposable
 {
@@ -33,7 +34,7 @@ internal sealed class SeatKeeper : IAsyncDisposable
     public SeatKeeper(Candidacy first, ISeatServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads)
     {
         (_first, _server, _clock, _threads) = (first, server, clock, threads);
-        // A killed leader's successor is served by the thread that heard of the end.
+        // The loop continues inline, so the thread that detects the end of a killed leader also acquires its lease.
         _wake = new Wake(clock, TimeSpan.FromSeconds(1), onTheSpot: true);
         Held = new HeldSeats(clock, _wake.Set);
         _outbox = new SeatOutbox(clock);
@@ -55,14 +56,16 @@ internal sealed class SeatKeeper : IAsyncDisposable
 
         void Leave(object? state)
         {
-            // In line before the next campaign, which follows the cancellation.
+            // The removal is queued first, so that it runs before the next campaign, which follows the cancellation.
             _posted.Enqueue(() => _lines.Leave(waiter));
             waiter.TrySetCanceled(cancellationToken);
             _wake.Set();
         }
     }
 
-    /// <summary>Ends all waiting, and closes every session and with it every seat; bounded.</summary>
+    /// <summary>
+    /// Cancels all pending acquisitions and closes every session, which frees all leases. Completes in bounded time.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         _ = _closing.CancelAsync();
@@ -71,7 +74,7 @@ internal sealed class SeatKeeper : IAsyncDisposable
         _session?.Abort();
     }
 
-    /// <summary>Has the loop do it; from any thread.</summary>
+    /// <summary>Queues an action to run on the loop. Can be called from any thread.</summary>
     public void Post(Action change)
     {
         _posted.Enqueue(change);
@@ -80,10 +83,15 @@ internal sealed class SeatKeeper : IAsyncDisposable
 
     public void Listen() => _server.Listen(HeardFree);
 
-    /// <summary>The loop's own session, where all there is to do is to wait for one seat. With more it is kept, to take those that are given back one by one.</summary>
+    /// <summary>
+    /// Hands out the loop's session if its only work is to wait for one lease, or else returns null. With several
+    /// queues, the loop keeps its session to acquire leases that are released individually.
+    /// </summary>
     public ISeatSession? Lend() => _lines.Count == 1 && Held.IsEmpty && _turns.NextAt == long.MaxValue ? Interlocked.Exchange(ref _session, null) : null;
 
-    /// <summary>Makes it the loop's own session; false where it has one.</summary>
+    /// <summary>
+    /// Makes the session the loop's session. Returns false if the loop already has one or cannot use it.
+    /// </summary>
     public bool Adopt(ISeatSession session)
     {
         if (_session is not null || !session.IsOpen || _closing.IsCancellationRequested)
@@ -125,12 +133,12 @@ internal sealed class SeatKeeper : IAsyncDisposable
                     _turns.Fail(exception);
                 else
                     await GiveUpSessionAsync();
-                // A server that ends each session at once must not be asked for the next one without a pause.
+                // The delay prevents a tight reconnect loop if the server closes every session immediately.
                 await Quietly(Task.Delay(Pause, _clock, _closing.Token));
             }
         }
 
-        // Observers would else see the last release only when they look by themselves.
+        // Without this notification, observers would see the last release only with their next poll.
         if (_session is not null && Held.IsEmpty && _outbox.NextAt != long.MaxValue)
             await Quietly(_outbox.TellAsync(_session));
         await GiveUpSessionAsync();
@@ -166,7 +174,10 @@ internal sealed class SeatKeeper : IAsyncDisposable
             await GiveUpSessionAsync();
     }
 
-    /// <summary>A task of its own, so that the loop never goes on in the synchronization context of whoever wakes it.</summary>
+    /// <summary>
+    /// Waits in a separate task, so that the loop never continues in the synchronization context of the caller that
+    /// wakes it.
+    /// </summary>
     private async Task RestAsync(long until) => await _wake.WaitUntilAsync(until);
 
     private void DoPosted()
@@ -183,7 +194,8 @@ internal sealed class SeatKeeper : IAsyncDisposable
         lost.ForEach(s => s.TellLeader());
         Held.NextEnded().ForEach(_lines.Free);
         _lines.AllBrokeOff();
-        // Closing it frees its seats. Their leaders were told, but may be held up: it is kept, without a heartbeat, until their trust is over.
+        // Closing the session frees its leases. Their leaders were notified but may be stalled, so the session stays
+        // open, without heartbeats, until their trust windows have ended.
         if (lost.Count > 0 && session.IsOpen && !_closing.IsCancellationRequested)
             _ = CloseAsync(session, lost.Max(s => s.Lease));
         else

@@ -2,21 +2,27 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A candidacy that waits for its grant.</summary>
+/// <summary>A candidacy that is waiting for its grant.</summary>
 internal sealed class SeatWaiter(Candidacy candidacy) : TaskCompletionSource<Grant>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     public Candidacy Candidacy => candidacy;
 }
 
-/// <summary>Those of a process that want one seat, and when the first of them may try again.</summary>
+/// <summary>
+/// The candidates of this process that are waiting for one lease, and the time at which the first of them may retry.
+/// </summary>
 internal sealed class SeatLine(string election, TimeProvider clock)
 {
-    /// <summary>How much longer each better candidate of another process gets before the next one tries.</summary>
+    /// <summary>
+    /// The head start that each higher-ranked candidate in another process gets before the next candidate tries.
+    /// </summary>
     public static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>For how long a row or a lock may be kept by somebody who does not lead before people are told.</summary>
+    /// <summary>
+    /// How long a session that does not lead may lock the row or hold the advisory lock before an error is reported.
+    /// </summary>
     private static readonly TimeSpan LongestBusy = TimeSpan.FromSeconds(5);
 
     private (string Term, long Until) _outlast = (string.Empty, 0);
@@ -26,18 +32,20 @@ internal sealed class SeatLine(string election, TimeProvider clock)
 
     public string Election => election;
 
-    /// <summary>The best first.</summary>
+    /// <summary>The waiting candidates, highest rank first.</summary>
     public List<SeatWaiter> Waiters { get; } = [];
 
     public Candidacy First => Waiters[0].Candidacy;
 
-    /// <summary>The seat, while this process holds it.</summary>
+    /// <summary>The lease while this process holds it; otherwise null.</summary>
     public HeldSeat? Seat { get; set; }
 
-    /// <summary>The key of the lock whose end is waited for; 0 for none.</summary>
+    /// <summary>The key of the holder lock that this queue is waiting for, or 0 if there is none.</summary>
     public long Holder { get; set; }
 
-    /// <summary>When a wait for the holder's lock ended; null if this process did not witness that.</summary>
+    /// <summary>
+    /// The timestamp at which a wait for the holder's lock ended, or null if this process did not observe that.
+    /// </summary>
     public long? HolderEndedAt { get; set; }
 
     public bool IsStuck => _busySince is { } since && clock.GetElapsedTime(since) > LongestBusy;
@@ -49,7 +57,7 @@ internal sealed class SeatLine(string election, TimeProvider clock)
         _free.Term,
         (int)(clock.GetElapsedTime(_free.Since) / Turn));
 
-    /// <summary>When to try again after this refusal, unless something is heard before.</summary>
+    /// <summary>Returns when to retry after a failed attempt, unless a notification arrives sooner.</summary>
     public long NextTry(TakeAnswer answer)
     {
         _busySince = answer is TakeAnswer.Busy ? _busySince ?? clock.GetTimestamp() : null;
@@ -58,7 +66,7 @@ internal sealed class SeatLine(string election, TimeProvider clock)
             case TakeAnswer.Held:
                 return clock.After(First.RetryPeriod);
             case TakeAnswer.BetterWait better:
-                // Turns are counted anew each time that the seat becomes free.
+                // The head starts are counted again from zero each time the lease becomes free.
                 if (_free.Term != better.Freed)
                     _free = (better.Freed, clock.GetTimestamp());
                 return _free.Since + (Turn * better.Count).ToTicksOf(clock);
@@ -73,9 +81,12 @@ internal sealed class SeatLine(string election, TimeProvider clock)
         }
     }
 
-    /// <summary>Soon at first, because an ending session lets go of one lock after the other; then ever later.</summary>
+    /// <summary>
+    /// Returns the time of the next retry, with exponential backoff. The first delays are short, because a terminating
+    /// session releases its locks one at a time.
+    /// </summary>
     public long BackOff() => clock.After(_pause = _pause * 1.5 < First.RetryPeriod ? _pause * 1.5 : First.RetryPeriod);
 
-    /// <summary>The seat has become free.</summary>
+    /// <summary>Resets the backoff after the lease has become free.</summary>
     public void BeginAnew() => (_pause, _busySince) = (FirstPause, null);
 }

@@ -3,12 +3,14 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// The lines of all elections of a <see cref="SeatKeeper"/>, whose loop alone uses this. Each line has its seat, or waits for an instant, or waits
-/// for the end of a holder.
+/// The queues of all elections of a <see cref="SeatKeeper"/>. Only the keeper's loop uses this class. Each queue is in
+/// one of three states: it holds its lease, it waits for a retry time, or it waits for a holder's session to end.
 /// </summary>
 internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider clock)
 {
-    /// <summary>Each holder that is waited for costs a session; the seats of further ones are tried every retry period.</summary>
+    /// <summary>
+    /// Each watched holder costs a session. The leases of any further holders are polled once per retry period.
+    /// </summary>
     private const int MostHolders = 8;
 
     private readonly Dictionary<string, SeatLine> _all = new(StringComparer.Ordinal);
@@ -21,7 +23,7 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
 
     public long NextAt => _due.Count == 0 ? long.MaxValue : _due.Values.Min();
 
-    /// <summary>Those whose seats are to be tried now.</summary>
+    /// <summary>Returns the queues that are due for an attempt to acquire their lease.</summary>
     public List<SeatLine> Due(int most)
     {
         var now = clock.GetTimestamp();
@@ -34,7 +36,7 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
         _broken.Remind(who);
         if (!_all.TryGetValue(who.Election, out var line))
             _all.Add(who.Election, line = new SeatLine(who.Election, clock));
-        // A new campaign of the same incarnation has given its earlier term up.
+        // A new campaign by the same incarnation implies that it has abandoned its earlier term.
         if (line.Seat?.Term.Candidate == who.Id)
             _ = held.Release(line.Seat, isGivenBack: false);
         var ahead = line.Waiters.Count(w => Rank.Compare(w.Candidacy.Priority, w.Candidacy.Id, who.Priority, who.Id) <= 0);
@@ -53,7 +55,7 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
             Plan(line, 0);
     }
 
-    /// <summary>The first in line is told why the seat could not be tried.</summary>
+    /// <summary>Fails the first candidate in the queue with the error that prevented the attempt.</summary>
     public void Fail(SeatLine line, Exception reason)
     {
         line.Waiters[0].TrySetException(reason);
@@ -81,15 +83,15 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
         Plan(line, line.NextTry(answer), (answer as TakeAnswer.Held)?.Holder ?? 0);
         if (answer is TakeAnswer.Held)
             line.HolderEndedAt = null;
-        // No new term announces the end of the old one yet, and observers would go on showing its leader.
+        // There is no new term yet to signal the end of the old one, so observers would keep showing the old leader.
         if (answer is TakeAnswer.Outlast && line.First.WaitsForExpiry)
             outbox.Add(line.Election);
-        // A session that waits can tell nothing.
+        // A session cannot publish anything while it is blocked in a wait, so the outbox is flushed first.
         if (line.Holder != 0)
             outbox.Hurry();
     }
 
-    /// <summary>This process holds the seat no more.</summary>
+    /// <summary>Records that this process no longer holds the lease.</summary>
     public void Free(HeldSeat seat)
     {
         _all[seat.Term.Election].Seat = null;
@@ -108,7 +110,10 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
         Plan(line, 0);
     }
 
-    /// <summary>A session that it depends on is gone or could not be opened; the server may be gone, too.</summary>
+    /// <summary>
+    /// Schedules a retry after a session that the queue depends on was lost or could not be opened. The server may be
+    /// down too.
+    /// </summary>
     public void BrokeOff(SeatLine line)
     {
         line.Waiters.ForEach(w => _broken.BrokeOff(w.Candidacy));
@@ -117,14 +122,18 @@ internal sealed class SeatLines(HeldSeats held, SeatOutbox outbox, TimeProvider 
 
     public void AllBrokeOff() => _all.Values.ToList().ForEach(BrokeOff);
 
-    /// <summary>The register knows who waits only while the session lives that told it.</summary>
+    /// <summary>
+    /// Registers all waiters again, because a registration is valid only for the lifetime of the session that wrote it.
+    /// </summary>
     public void RegisterAnew()
     {
         foreach (var waiter in _all.Values.SelectMany(l => l.Waiters))
             outbox.Add(waiter.Candidacy, waits: true);
     }
 
-    /// <summary>Has the line wait for the holder's end where that can be, else for the instant.</summary>
+    /// <summary>
+    /// Makes the queue wait for the holder's session to end if possible, or else until the given time.
+    /// </summary>
     private void Plan(SeatLine line, long at, long holder = 0)
     {
         _due.Remove(line);

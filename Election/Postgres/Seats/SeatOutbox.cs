@@ -2,13 +2,17 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Somebody has begun to wait, or waits no more.</summary>
+/// <summary>Records that a candidate has started or stopped waiting.</summary>
 internal sealed record WaiterChange(Candidacy Who, bool Waits);
 
-/// <summary>What other processes are still to be told: who waits here, and which seats have changed.</summary>
+/// <summary>
+/// Buffers the updates for other processes: which candidates are waiting here, and which leases have changed.
+/// </summary>
 internal sealed class SeatOutbox(TimeProvider clock)
 {
-    /// <summary>Not at once: those who are told would take the processor from the new leader.</summary>
+    /// <summary>
+    /// Notifications are delayed, because their receivers would compete with the new leader for CPU time.
+    /// </summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(1);
 
@@ -31,10 +35,13 @@ internal sealed class SeatOutbox(TimeProvider clock)
         NextAt = Math.Min(NextAt, clock.After(Delay));
     }
 
-    /// <summary>There is no reason to wait any more.</summary>
+    /// <summary>Makes any pending updates due immediately.</summary>
     public void Hurry() => NextAt = NextAt == long.MaxValue ? NextAt : 0;
 
-    /// <summary>It could not be told. Observers look by themselves; who waits is told later.</summary>
+    /// <summary>
+    /// Handles a failed flush. Lease notifications are dropped because observers also poll, and waiter changes are
+    /// retried later.
+    /// </summary>
     public void Postpone() => (_seats, NextAt) = ([], IsOfWaiters ? clock.After(AfterFailure) : long.MaxValue);
 
     public void Clear() => (_waiters, _seats, NextAt) = ([], [], long.MaxValue);

@@ -2,21 +2,26 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>What a session does at the server, turn by turn: it renews, gives back, takes and tells.</summary>
+/// <summary>
+/// Performs a session's work in each iteration of the keeper's loop: it renews, releases and acquires leases, and
+/// publishes updates.
+/// </summary>
 internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outbox, PostgresErrors errors, TimeProvider clock)
 {
-    /// <summary>How many seats one statement takes: renewals wait for no longer than that.</summary>
+    /// <summary>
+    /// The maximum number of leases that one statement acquires, which limits how long renewals are delayed.
+    /// </summary>
     public const int AtOnce = 512;
 
-    /// <summary>How often in a row seats may fail to be given back: a session that cannot do that is given up.</summary>
+    /// <summary>The number of consecutive failed releases after which the session is abandoned.</summary>
     private const int MostFailures = 20;
 
     private int _failures;
 
-    /// <summary>Until when there is nothing to do.</summary>
+    /// <summary>The timestamp at which there is next work to do.</summary>
     public long NextAt => Math.Min(lines.NextAt, Math.Min(held.NextAt(), outbox.NextAt));
 
-    /// <summary>Does what is due; throws when the session is to be given up.</summary>
+    /// <summary>Runs the work that is due. Throws if the session must be abandoned.</summary>
     public async Task TurnAsync(ISeatSession session)
     {
         if (held.NextBeat() is var (asked, lease))
@@ -30,7 +35,7 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outb
             await outbox.TellAsync(session);
     }
 
-    /// <summary>No session could be opened.</summary>
+    /// <summary>Fails the first candidate of each due queue after a session could not be opened.</summary>
     public void Fail(Exception exception)
     {
         lines.Due(int.MaxValue).ForEach(line => lines.Fail(line, errors.ForPeople(exception)));
@@ -42,12 +47,12 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outb
         try
         {
             if (!await session.BeatAsync(lease))
-                throw new InvalidOperationException("Another server process answered: one that holds no seat.");
+                throw new InvalidOperationException("The heartbeat ran on a different server backend, which holds no lease.");
             asked.TrySetResult(RenewAnswer.Renewed);
         }
         catch (Exception exception) when (session.IsOpen && PostgresErrors.AreOfServer(exception))
         {
-            // The statement failed and the session lives: nobody knows whether it renewed.
+            // The statement failed but the session is still open, so it is unknown whether the leases were renewed.
             if (asked.TrySetException(errors.Unavailable(exception)))
                 _ = asked.Task.Exception;
         }
@@ -62,7 +67,8 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outb
         var isLast = held.IsEmpty;
         try
         {
-            // After a very short term its leader is still on the register, and others would leave the seat to it.
+            // After a very short term, the leader is still registered as a waiter, and other candidates would yield to
+            // it.
             if (outbox.IsOfWaiters)
                 await outbox.TellAsync(session);
             await session.GiveBackAsync(ended, isLast);
@@ -71,7 +77,8 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outb
         catch (Exception exception)
         {
             held.GiveBackAgain(ended);
-            // Repeated only to save the terms of others: to give up the session frees these seats, too.
+            // The release is retried only to preserve the session's other terms. Abandoning the session also frees
+            // these leases.
             if (exception is not NpgsqlException || !session.IsOpen || isLast || ++_failures % MostFailures == 0)
                 throw;
             await Task.Delay(SeatKeeper.Pause, clock);
@@ -84,7 +91,7 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outb
     private async Task TakeAsync(ISeatSession session, List<SeatLine> due)
     {
         var wishes = due.ConvertAll(line => line.Wish);
-        // Trust is counted from here: the server keeps the session for a lease from now on.
+        // The trust window starts here, because the server keeps the session for at least one lease duration from now.
         var anchor = clock.GetTimestamp();
         TakeAnswer[] answers;
         try
@@ -93,7 +100,7 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outb
         }
         catch (Exception exception) when (session.IsOpen && exception is PostgresException or StoreUnavailableException)
         {
-            // A lock outlives the statement that took it, though the statement failed.
+            // A session-level lock outlives the statement that acquired it, even if that statement failed.
             await session.GiveBackAsync(due.ConvertAll(line => new HeldSeat(line.First, 0, 0)), isLast: false);
             due.ForEach(line => lines.Refuse(line, new TakeAnswer.Busy()));
             due.FindAll(line => line.IsStuck || !PostgresErrors.IsTransient(exception)).ForEach(line => lines.Fail(line, errors.ForPeople(exception)));
@@ -113,6 +120,6 @@ internal sealed class SeatTurns(SeatLines lines, HeldSeats held, SeatOutbox outb
     {
         lines.Refuse(line, answer);
         if (line.IsStuck)
-            lines.Fail(line, errors.Unfit($"somebody keeps the row or the lock of the election '{line.Election}' and does not lead in this schema; end that transaction or session (pg_locks)"));
+            lines.Fail(line, errors.Unfit($"another session holds the row lock or the advisory lock of election '{line.Election}' but does not lead in this schema; end that transaction or session (pg_locks)"));
     }
 }

@@ -1,34 +1,46 @@
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>What came of trying to take a seat.</summary>
+/// <summary>The result of an attempt to acquire a lease.</summary>
 internal abstract record TakeAnswer
 {
-    /// <summary>The term is taken; whether the one before was given back, where there was one.</summary>
+    /// <summary>
+    /// The lease was acquired. <paramref name="GivenBack"/> is whether the previous term was released,
+    /// or null if that is unknown or there was none.
+    /// </summary>
     public sealed record Taken(long Token, bool? GivenBack) : TakeAnswer;
 
-    /// <summary>Somebody leads: until the lock of this key is free at the latest.</summary>
+    /// <summary>
+    /// Another candidate leads, at most until the advisory lock with the key <paramref name="Holder"/> is released.
+    /// </summary>
     public sealed record Held(long Holder) : TakeAnswer;
 
-    /// <summary>So many better candidates wait for the seat, and have not had the time to take it since this term was over.</summary>
+    /// <summary>
+    /// <paramref name="Count"/> higher-ranked candidates are waiting, and have not had time to acquire the lease since
+    /// the term <paramref name="Freed"/> ended.
+    /// </summary>
     public sealed record BetterWait(int Count, long Freed) : TakeAnswer;
 
     /// <summary>
-    /// No session holds the lease, but a leader may still trust it for at most <paramref name="Left"/>. The server was
-    /// restarted or promoted, or the candidate does not treat a disconnect as the end of a term.
+    /// No session holds the lease, but a leader may still trust it for at most <paramref
+    /// name="Left"/>. The server was restarted or promoted, or the candidate does not treat a disconnect as the end of a term.
     /// </summary>
     public sealed record Outlast(string Term, TimeSpan Left) : TakeAnswer;
 
-    /// <summary>The store has forgotten a term that the candidate knows.</summary>
+    /// <summary>The store has lost a term that the candidate has seen.</summary>
     public sealed record Forgotten : TakeAnswer;
 
-    /// <summary>Somebody has locked the row, or the holder's session is just ending.</summary>
+    /// <summary>Another session has locked the row, or the holder's session is terminating.</summary>
     public sealed record Busy : TakeAnswer;
 }
 
-/// <summary>A seat to be taken.</summary>
-/// <param name="Candidacy">Who wants it.</param>
-/// <param name="Alive">The oldest term that may still be trusted in, by what the candidate was told; 0 for none.</param>
-/// <param name="Outlasted">The term whose lease was waited out after a restart; empty for none.</param>
-/// <param name="Freed">The last term when the seat was seen free.</param>
-/// <param name="Patience">How many better candidates have had the time to take it since.</param>
+/// <summary>A request to acquire a lease.</summary>
+/// <param name="Candidacy">The candidate that requests the lease.</param>
+/// <param name="Alive">
+/// The oldest term that its leader may still trust, as far as the candidate has observed, or 0 if there is none.
+/// </param>
+/// <param name="Outlasted">
+/// The term whose expiry the candidate has already waited for, such as after a restart. Empty if there is none.
+/// </param>
+/// <param name="Freed">The last term at the time when the lease was seen to be free.</param>
+/// <param name="Patience">How many higher-ranked candidates have had time to acquire the lease since then.</param>
 internal sealed record Wish(Candidacy Candidacy, long Alive, string Outlasted, long Freed, int Patience);

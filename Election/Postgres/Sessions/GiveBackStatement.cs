@@ -2,25 +2,32 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Gives seats back: marks their terms, frees their locks, and wakes who waits.</summary>
+/// <summary>
+/// Releases leases: marks their terms as released, unlocks their advisory locks, and wakes the waiting sessions.
+/// </summary>
 /// <remarks>
-/// Only the freeing must succeed: a row that somebody keeps locked goes without its mark, and a message that cannot be sent keeps nobody
-/// from the seat. The mark waits for no disk: after a crash none is believed.
+/// Only the unlocking must succeed. A row that another session has locked is left unmarked, and a failed notification
+/// does not prevent any candidate from acquiring the lease. The mark is committed asynchronously, because no release is
+/// trusted after a crash.
 /// </remarks>
 internal sealed class GiveBackStatement(NpgsqlConnection connection, int backend, SeatKey keys)
 {
-    // Of a leader that fell silent nothing is marked but that its session has let go.
+    // If the leader stopped renewing, the term is not marked as released. The row only records that this session no
+    // longer holds the lease.
     private const string Mark = """
         UPDATE election_terms t SET released_token = CASE WHEN own.given THEN t.token ELSE t.released_token END,
             lock_key = CASE WHEN own.given THEN t.lock_key ELSE own.old_key END
         FROM unnest($1::text[], $2::bigint[], $3::bool[], $4::bigint[]) AS own (election, token, given, old_key)
-        WHERE t.ctid = (SELECT ctid FROM election_terms WHERE election = own.election AND token = own.token AND lock_key = $5 FOR UPDATE SKIP LOCKED)
+        WHERE t.ctid = (SELECT ctid FROM election_terms
+            WHERE election = own.election AND token = own.token AND lock_key = $5 FOR UPDATE SKIP LOCKED)
         """;
 
-    // The holder's lock is kept until the commit: whoever its end wakes finds the mark. Unlocking what is not locked only warns.
+    // The holder lock is kept until the commit, so the sessions that it wakes see the mark. Unlocking a lock that is
+    // not held only raises a warning.
     private const string Free = $"""
         SELECT count(pg_advisory_unlock(seat)), count(pg_advisory_unlock_shared(old)), {Sql.AsynchronousCommit},
-            CASE WHEN $4 AND pg_backend_pid() = $5 THEN concat(pg_try_advisory_xact_lock($3), pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
+            CASE WHEN $4 AND pg_backend_pid() = $5
+                THEN concat(pg_try_advisory_xact_lock($3), pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
                 set_config('idle_session_timeout', '0', false), set_config('statement_timeout', '0', false)) END
         FROM unnest($1::bigint[], $2::bigint[]) AS s (seat, old) WHERE pg_backend_pid() = $5
         """;
@@ -28,7 +35,10 @@ internal sealed class GiveBackStatement(NpgsqlConnection connection, int backend
     private readonly NpgsqlBatch _batch = connection.Batch([new(Mark), new(Free)]);
     private Task? _prepared;
 
-    /// <summary>With its last seat the session gives up the lock <paramref name="holder"/>, which wakes who waits, and takes the next key.</summary>
+    /// <summary>
+    /// Releases the leases. With its last lease, the session also releases the lock <paramref name="holder"/>, which
+    /// wakes the waiting sessions, and locks the next key.
+    /// </summary>
     public async Task RunAsync(IReadOnlyList<HeldSeat> seats, long holder, bool isLast, CancellationToken cancellationToken)
     {
         var (own, older) = (seats.Column(s => keys.Of(s.Candidacy).Seat), seats.Column(s => keys.Of(s.Candidacy).Older));
@@ -44,7 +54,7 @@ internal sealed class GiveBackStatement(NpgsqlConnection connection, int backend
             await connection.RunAsync([Sql.Of(Free, own, older, holder, isLast, backend)], cancellationToken);
         }
 
-        // Of a seat without a term nobody has heard.
+        // A lease without a term was never visible to other nodes, so it needs no notification.
         if (!isLast && seats[0].Term.Token > 0)
             await ListeningSession.TellAsync(connection, ListeningSession.TellFree, seats.Select(s => s.Term.Election), cancellationToken);
     }

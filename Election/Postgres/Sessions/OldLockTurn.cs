@@ -2,26 +2,33 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Waits for the end of a leader of an older version, and keeps its turn at the old lock until the seat was tried.</summary>
+/// <summary>
+/// Waits for a leader of an older version to end its term, and then keeps the legacy lock reserved until this session
+/// has tried to acquire the lease.
+/// </summary>
 /// <remarks>
-/// Followers of that version stand in line for this lock. A turn that ended with the wait would pass to them before the seat could be taken:
-/// old leaders would make way for a better new candidate again and again, and only ever for each other.
+/// Followers of that version queue for the legacy lock. If the reservation ended with the wait, the lock would pass to
+/// them before this session could acquire the lease. Old leaders would then keep yielding to a higher-priority new
+/// candidate, and only other old nodes would ever take over.
 /// </remarks>
 internal sealed class OldLockTurn(NpgsqlConnection connection)
 {
-    // A process that freezes in its turn loses the session, and the lock with it.
+    // If the process freezes during its reservation, the idle timeout ends the session and releases the lock.
     private const string Wait = """
-        SELECT pg_advisory_lock_shared($1)::text, set_config('idle_session_timeout', $3, false) FROM set_config('lock_timeout', $4, true)
+        SELECT pg_advisory_lock_shared($1)::text, set_config('idle_session_timeout', $3, false)
+            FROM set_config('lock_timeout', $4, true)
         WHERE EXISTS (SELECT FROM election_terms WHERE election = $2 AND lock_key = $1 AND token <> released_token)
         """;
 
-    // It may have been granted in the moment in which the time ran out.
+    // The lock may have been granted just as the timeout expired.
     private const string GiveUp = """
         SELECT pg_advisory_unlock_shared($1) FROM pg_locks
-        WHERE pid = pg_backend_pid() AND locktype = 'advisory' AND objsubid = 1 AND (classid::bigint << 32 | objid::bigint) = $1
+        WHERE pid = pg_backend_pid() AND locktype = 'advisory' AND objsubid = 1
+            AND (classid::bigint << 32 | objid::bigint) = $1
         """;
 
-    // Locks stack: a seat that was taken meanwhile holds this one a second time, and has set its own limit.
+    // Advisory locks are reentrant. If the lease was acquired meanwhile, the session holds this lock twice and has
+    // already set a new idle timeout.
     private const string End = "SELECT pg_advisory_unlock_shared($1), CASE WHEN NOT $2 THEN set_config('idle_session_timeout', '0', false) END";
 
     private long? _kept;
@@ -44,7 +51,10 @@ internal sealed class OldLockTurn(NpgsqlConnection connection)
         }
     }
 
-    /// <summary>Lets the next in line have the lock, if a turn is kept. Never twice: that would free the lock of a seat.</summary>
+    /// <summary>
+    /// Ends the reservation, if there is one, so that the next waiter gets the lock. It never unlocks twice, which
+    /// would release the lock of a held lease.
+    /// </summary>
     public async Task EndAsync(bool holdsSeat, CancellationToken cancellationToken)
     {
         if (_kept is not { } oldKey)
@@ -56,7 +66,7 @@ internal sealed class OldLockTurn(NpgsqlConnection connection)
         }
         catch
         {
-            // It would keep older versions out for as long as it lives.
+            // The session would otherwise block older versions for as long as it stays open.
             await connection.CloseAsync();
             throw;
         }

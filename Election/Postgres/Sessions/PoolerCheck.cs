@@ -2,10 +2,14 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Finds out whether a connection keeps one backend to itself. Changes nothing on the server.</summary>
+/// <summary>
+/// Checks whether a connection has exclusive use of one backend. The check changes nothing on the server.
+/// </summary>
 internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors errors)
 {
-    /// <summary>Many, because a load balancer may send most of them to other instances of the pooler.</summary>
+    /// <summary>
+    /// The first check uses many connections, because a load balancer may send most of them to other pooler instances.
+    /// </summary>
     private const int ConnectionsAtFirst = 24;
     private const int ConnectionsLater = 1;
     private const int Rounds = 24;
@@ -14,7 +18,9 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
 
     private volatile bool _hasPassed;
 
-    /// <summary>The process ID of the connection's backend, or null if other clients may share that backend.</summary>
+    /// <summary>
+    /// Returns the process ID of the connection's backend, or null if other clients may share that backend.
+    /// </summary>
     public async Task<int?> FindExclusiveBackendAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var backend = await BackendOfAsync(connection, cancellationToken);

@@ -6,25 +6,31 @@ using System.Text;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// The advisory locks of an election: of the 64-bit (one-key) kind, so that thousands of elections in one database do not meet by chance
-/// as they would with 32 bits.
+/// Computes the advisory lock keys of an election. The keys have 64 bits (the single-key form), because thousands of
+/// elections in one database could collide by chance with 32 bits.
 /// </summary>
 /// <remarks>
-/// A key is the first eight bytes, big-endian, of a SHA-256; in <c>pg_locks</c> it is <c>classid</c> (high half), <c>objid</c> (low half) and
-/// <c>objsubid = 1</c>. Of 5,000 names two have the same key with a chance below 10⁻¹²; they would take turns.
+/// A key is the first eight bytes, big-endian, of a SHA-256 hash. In <c>pg_locks</c> it appears as <c>classid</c> (high
+/// half), <c>objid</c> (low half) and <c>objsubid = 1</c>. Among 5,000 names, the probability of a collision is below
+/// 10⁻¹². Two elections with the same key could not have leaders at the same time.
 /// </remarks>
 internal sealed class SeatKey(string schema)
 {
-    // Kept, so that who takes over thousands of seats has nothing to hash.
+    // The keys are cached, so that a failover of thousands of leases does not have to hash their names.
     private readonly ConditionalWeakTable<Candidacy, Keys> _known = [];
 
-    /// <summary>Guards the creation of the tables.</summary>
+    /// <summary>The key of the lock that serializes the creation of the tables.</summary>
     public static long OfSchema { get; } = Hash("AspireElection schema");
 
-    /// <summary>The lock of the one leader of an election whose tables are in this schema.</summary>
+    /// <summary>
+    /// Returns the key of the lock that the leader holds for an election whose tables are in the given schema.
+    /// </summary>
     public static long Of(string election, string schema) => Hash($"AspireElection seat:{election}:{schema}");
 
-    /// <summary>The lock that versions up to 1 take alone, whatever the schema: leaders of all versions hold it.</summary>
+    /// <summary>
+    /// Returns the key of the legacy lock, which is the same for all schemas. Versions up to 1 use only this lock, and
+    /// leaders of all versions hold it.
+    /// </summary>
     public static long OfOlder(string election) => Hash("AspireElection:" + election);
 
     public Keys Of(Candidacy who) => _known.GetOrAdd(who, static (c, schema) => new Keys(Of(c.Election, schema), OfOlder(c.Election)), schema);

@@ -1,26 +1,30 @@
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A PostgreSQL server, as seats need it.</summary>
+/// <summary>Implements the lease operations on a real PostgreSQL server.</summary>
 internal sealed class SeatServer(
     StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, PooledStatements pool, PostgresObservation observation,
     StandingMembers members, PostgresErrors errors, TimeProvider clock) : ISeatServer
 {
-    // Other nodes see by these locks that the session is alive. The keys are new each time, because an old key would
+    // These locks show other nodes that the session is alive. The keys are new each time, because an old key would
     // revive an old row. A pooled backend that already has a presence lock belongs to another node.
     private const string Claim = """
-        WITH drawn AS MATERIALIZED (SELECT floor(random() * 2147483647)::int AS presence, floor(random() * 9e18)::bigint AS holder)
+        WITH drawn AS MATERIALIZED (
+            SELECT floor(random() * 2147483647)::int AS presence, floor(random() * 9e18)::bigint AS holder)
         SELECT presence, holder, pg_advisory_lock($1, presence)::text, pg_advisory_lock(holder)::text FROM drawn
         WHERE CASE WHEN $3 THEN pg_backend_pid() = $2 AND NOT EXISTS (
-            SELECT FROM pg_locks WHERE pid = $2 AND locktype = 'advisory' AND objsubid = 2 AND classid = $1::oid) ELSE true END
+            SELECT FROM pg_locks WHERE pid = $2 AND locktype = 'advisory' AND objsubid = 2 AND classid = $1::oid)
+                ELSE true END
         """;
 
-    // After a crash, or on a promoted standby, the unlogged table is empty: whoever comes first leaves a new mark.
+    // After a crash, or on a promoted standby, the unlogged table is empty, and the first session inserts a new marker.
     private const string LeaveMark = "INSERT INTO election_marker DEFAULT VALUES ON CONFLICT DO NOTHING";
 
-    // On disk before it counts: after a crash the lease in the row bounds those of all terms that were lost.
+    // The update is flushed to disk before it takes effect, because after a crash the duration in the row is the upper
+    // bound for all terms that were lost.
     private const string LongerLease = """
         UPDATE election_terms SET lease_ms = $5 WHERE election = $1 AND token = $2 AND node_id = $3 AND incarnation = $4
-        RETURNING CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'local', true) END
+        RETURNING CASE WHEN current_setting('synchronous_commit') = 'off'
+            THEN set_config('synchronous_commit', 'local', true) END
         """;
 
     public async Task<ISeatSession> OpenAsync(Candidacy first, CancellationToken cancellationToken)
@@ -54,7 +58,7 @@ internal sealed class SeatServer(
         await TableLocation.ApplyAsync(connection, connections, cancellationToken);
         var tables = await schema.EnsureAsync(connection, cancellationToken);
         await connection.RunAsync([SessionSettings.Of(first), SessionSettings.BearingSilence(lease)], cancellationToken);
-        // Without a shared register there is no queue, but a leader still hands over to a higher priority.
+        // Without the shared waiters table there is no queue, but a leader still hands over to a higher priority.
         if (!tables.HasRegister)
             await connection.RunAsync([new($"CREATE TEMPORARY TABLE {PostgresSchema.Register}")], cancellationToken);
         await connection.RunAsync([WaiterRegister.Sweep(), new(LeaveMark)], cancellationToken);

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A session at a real server; <see cref="SeatServer"/> opens it.</summary>
+/// <summary>A lease session on a real PostgreSQL server, opened by <see cref="SeatServer"/>.</summary>
 internal sealed class SeatSession(
     DedicatedSession session, PostgresSchema schema, PooledStatements pool, int backend, int presence, long holderKey, TimeSpan bearsSilence) : ISeatSession
 {
@@ -34,7 +34,7 @@ internal sealed class SeatSession(
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
-            // For the next try.
+            // Re-create the tables for the next attempt.
             await schema.EnsureAsync(_connection, _abort.Token);
             throw;
         }
@@ -72,7 +72,8 @@ internal sealed class SeatSession(
 
     public async Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting)
     {
-        // A candidate that left in its turn never tried the seat, so that turn is still kept.
+        // A candidate that left during its reservation never tried to acquire the lease, so the reservation is still
+        // held.
         await session.RunAsync(() => _oldTurn.EndAsync(holdsSeat: false, _abort.Token));
         return waiting is [var one] && holder == SeatKey.OfOlder(one.Election)
             ? await session.QueryAsync(() => _oldTurn.WaitAsync(holder, one, _abort.Token), WaitStatement.Longest)
@@ -86,8 +87,9 @@ internal sealed class SeatSession(
     public ValueTask DisposeAsync() => session.DisposeAsync();
 
     /// <summary>
-    /// Goes through two terms of an election that nobody else stands in, in a transaction that is taken back. What runs for the first time is
-    /// compiled, planned and cached first: tens of milliseconds, in which a killed leader would have no successor.
+    /// Runs two terms of a private election in a transaction that is rolled back. The first run has to compile, plan
+    /// and cache the code and statements, which would otherwise add tens of milliseconds to the failover of a killed
+    /// leader.
     /// </summary>
     public async Task RehearseAsync(Candidacy first)
     {

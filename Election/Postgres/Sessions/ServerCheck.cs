@@ -3,26 +3,31 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>What a lease session needs to know about its server.</summary>
+/// <summary>Checks the version and reads the identity of a lease session's server.</summary>
 internal static class ServerCheck
 {
     private const int OldestServer = 14;
 
-    /// <summary>Older servers have no <c>idle_session_timeout</c>, so a frozen leader would keep its lease forever.</summary>
+    /// <summary>
+    /// Rejects servers without <c>idle_session_timeout</c>, on which a frozen leader would keep its lease forever.
+    /// </summary>
     public static void ThrowIfTooOld(NpgsqlConnection connection, PostgresErrors errors)
     {
         if (connection.PostgreSqlVersion.Major < OldestServer)
             throw errors.Unsuitable($"it is version {connection.PostgreSqlVersion}; upgrade to version {OldestServer} or later");
     }
 
-    /// <summary>The server's start time and timeline, which change with a restart or a promotion.</summary>
+    /// <summary>Returns the server's start time and timeline, which change with a restart or a promotion.</summary>
     public static async Task<string> StartOfAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var start = await connection.RunAsync([new("SELECT extract(epoch FROM pg_postmaster_start_time())::text")], cancellationToken);
         return $"{start}/{await TimelineOfAsync(connection, cancellationToken)}/";
     }
 
-    /// <summary>Eight hexadecimal digits that increase with each promotion, or "-" if the server does not expose them.</summary>
+    /// <summary>
+    /// Returns the timeline as eight hexadecimal digits that increase with each promotion, or "-" if the server does
+    /// not expose it.
+    /// </summary>
     public static async Task<string> TimelineOfAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         try

@@ -3,29 +3,37 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>What a session sets for itself, whatever the server, the user's role or string say.</summary>
+/// <summary>
+/// The settings of a lease session, which override those of the server, the role and the connection string.
+/// </summary>
 internal static class SessionSettings
 {
-    /// <summary>How <c>pg_stat_activity</c> names these sessions, before priority and node.</summary>
+    /// <summary>
+    /// The prefix of the application name in <c>pg_stat_activity</c>. The priority and the node ID follow it.
+    /// </summary>
     public const string Name = "AspireElection";
 
-    // Not every server has each of them.
+    // Settings that the server does not support are skipped.
     private const string Text = """
         SELECT set_config(name, value, false) FROM unnest($1::text[], $2::text[]) AS v (name, value)
-        WHERE current_setting(name, true) IS NOT NULL AND (name <> 'client_connection_check_interval' OR version() ~* 'linux')
+        WHERE current_setting(name, true) IS NOT NULL
+            AND (name <> 'client_connection_check_interval' OR version() ~* 'linux')
         """;
 
-    /// <summary>When the session begins. While it holds a seat it bears silence for a lease (<see cref="TakeStatement"/>).</summary>
+    /// <summary>
+    /// Creates the settings for a new session. <see cref="TakeStatement"/> sets the idle timeout
+    /// to the lease duration when the session acquires a lease.
+    /// </summary>
     public static NpgsqlBatchCommand Of(Candidacy first) => Set(
         ("application_name", string.Create(CultureInfo.InvariantCulture, $"{Name} {first.Priority} {first.Id.NodeId}")),
         ("idle_session_timeout", "0"),
-        // Nothing that it runs may wait: while it does, no seat of the session is renewed.
+        // Lock waits must be short, because the session cannot renew any lease while a statement is blocked.
         ("lock_timeout", Sql.Milliseconds(TimeSpan.FromMilliseconds(Math.Clamp(first.LeaseDuration.TotalMilliseconds / 8, 10, 250)))),
         ("statement_timeout", "0"),
         ("transaction_timeout", "0"),
-        // The server notices that a client is gone whose statement waits.
+        // This lets the server detect a disconnected client while its statement is blocked.
         ("client_connection_check_interval", "1000"),
-        // Planned once, when it begins, and so that the plan still serves when the tables have grown.
+        // Statements are planned once, when the session opens, and the plans must stay efficient as the tables grow.
         ("plan_cache_mode", "force_generic_plan"),
         ("enable_seqscan", "off"),
         ("enable_bitmapscan", "off"),
@@ -37,7 +45,10 @@ internal static class SessionSettings
         // tables before it releases its locks.
         ("synchronous_commit", "local"));
 
-    /// <summary>The system must not end the session sooner than the lease does: its leaders still trust in it.</summary>
+    /// <summary>
+    /// Creates TCP settings that keep the operating system from closing the session before the lease expires, while its
+    /// leaders are still within their trust windows.
+    /// </summary>
     public static NpgsqlBatchCommand BearingSilence(TimeSpan lease) => Set(
         ("tcp_keepalives_idle", $"{Sql.Seconds(lease)}"),
         ("tcp_keepalives_interval", $"{Sql.Seconds(lease)}"),

@@ -12,9 +12,9 @@ internal static class TableLocation
         """;
 
     /// <summary>
-    /// A connection initializer may change the role or the search path. Nodes of releases that did not run it elect in
-    /// the tables of the login role, and electing elsewhere beside them would give two leaders. Those tables therefore
-    /// win if they are in use.
+    /// Selects the tables for the session. A connection initializer may change the role or the search path. Nodes of
+    /// releases that did not run the initializer use the tables of the login role, and using different tables alongside
+    /// them would cause split brain. The login role's tables therefore take precedence if they are in use.
     /// </summary>
     public static async Task ApplyAsync(NpgsqlConnection connection, StoreConnections connections, CancellationToken cancellationToken)
     {

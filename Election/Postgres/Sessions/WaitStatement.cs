@@ -4,19 +4,20 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Waits inside the server for the end of a holder. A single follower sends its heartbeat and its look at the seat along:
-/// at rest it needs no other round trip.
+/// Waits inside the server for a holder's lock to be released. If only one follower is waiting, its heartbeat and its
+/// lease query are sent in the same batch, so an idle follower needs no other round trip.
 /// </summary>
 internal sealed class WaitStatement(
     NpgsqlConnection connection, TimeSpan limit, StandingMembers members, PostgresObservation observation, TimeProvider clock)
 {
-    /// <summary>A waiting statement holds back vacuum, so none waits for longer.</summary>
+    /// <summary>The maximum duration of one wait, because a blocked statement holds back vacuum.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
 
-    // Shared, so that all who wait are woken at once; gone with the statement, so that nothing is to be given back.
+    // The lock is shared, so that all waiters wake together. It ends with the transaction, so it needs no release.
     private const string Text = """
         SELECT pg_advisory_xact_lock_shared($1) FROM set_config('lock_timeout', $3, true)
-        WHERE cardinality($2::text[]) = (SELECT count(*) FROM election_terms WHERE election = ANY ($2) AND lock_key = $1 AND token <> released_token)
+        WHERE cardinality($2::text[]) = (SELECT count(*) FROM election_terms
+            WHERE election = ANY ($2) AND lock_key = $1 AND token <> released_token)
         """;
 
     private bool _alongFailed;
@@ -28,10 +29,10 @@ internal sealed class WaitStatement(
     public async Task<bool> RunAsync(long holder, IReadOnlyList<Candidacy> waiting, CancellationToken cancellationToken)
     {
         var wait = Sql.Of(Text, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit));
-        // With a shorter lease, waits follow each other too slowly for its heartbeats.
+        // With a shorter lease duration, the waits are too far apart to carry the heartbeats.
         var self = !_alongFailed && waiting is [var one] && one.LeaseDuration >= Longest ? members.Of(one) : null;
         _alongFailed = false;
-        // Apart, so that no row is locked during the wait.
+        // The statements run in separate transactions, so that no row stays locked during the wait.
         await using var batch = connection.Batch(self is null ? [wait] : [.. PostgresMembership.BeforeWait(self), SeatQuery.Of([self.Election]), wait], apart: true);
         batch.Timeout = Sql.Seconds(limit + Longest / 2);
         try
@@ -53,7 +54,8 @@ internal sealed class WaitStatement(
         }
         catch (NpgsqlException) when (self is not null && connection.State == ConnectionState.Open)
         {
-            // What went along failed, and the holder may have ended all the same: to be looked at, and then waited for plainly.
+            // A piggybacked statement failed, and the holder may still have ended. Returning true makes the caller
+            // check the lease, and the next wait is sent alone.
             return _alongFailed = true;
         }
     }

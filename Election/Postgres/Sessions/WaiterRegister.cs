@@ -5,24 +5,29 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Who waits for which seat, of all processes: the table <c>election_waiters</c>. A row counts while the session that wrote it
-/// holds the advisory lock (<see cref="Class"/>, <c>presence</c>).
+/// Accesses the table <c>election_waiters</c>, which lists the waiting candidates of all processes. A row is valid
+/// while the session that wrote it holds the advisory lock (<see cref="Class"/>, <c>presence</c>).
 /// </summary>
 internal static class WaiterRegister
 {
     public static readonly int Class = BinaryPrimitives.ReadInt32BigEndian(SHA256.HashData("AspireElection presence"u8)) & int.MaxValue;
 
-    /// <summary>Removes what ended sessions have left.</summary>
+    /// <summary>Deletes the rows of sessions that have ended.</summary>
     public static NpgsqlBatchCommand Sweep() => Sql.Of("""
         DELETE FROM election_waiters WHERE ctid = ANY (ARRAY(
-            SELECT ctid FROM election_waiters WHERE pg_try_advisory_xact_lock_shared($1, presence) FOR UPDATE SKIP LOCKED))
+            SELECT ctid FROM election_waiters WHERE pg_try_advisory_xact_lock_shared($1, presence)
+                FOR UPDATE SKIP LOCKED))
         """, Class);
 
     public static NpgsqlBatchCommand Change(IReadOnlyList<WaiterChange> all, int presence) => Sql.Of("""
-        WITH changed AS (SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::bool[]) AS c (election, node_id, incarnation, priority, waits)),
-        gone AS (DELETE FROM election_waiters w USING changed c WHERE NOT waits AND (w.election, w.node_id, w.incarnation) = (c.election, c.node_id, c.incarnation))
+        WITH changed AS (
+            SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::bool[])
+            AS c (election, node_id, incarnation, priority, waits)),
+        gone AS (DELETE FROM election_waiters w USING changed c
+            WHERE NOT waits AND (w.election, w.node_id, w.incarnation) = (c.election, c.node_id, c.incarnation))
         INSERT INTO election_waiters (election, node_id, incarnation, priority, backend_pid, presence)
         SELECT election, node_id, incarnation, priority, pg_backend_pid(), $6 FROM changed WHERE waits
-        ON CONFLICT (election, node_id, incarnation) DO UPDATE SET priority = excluded.priority, backend_pid = excluded.backend_pid, presence = $6
+        ON CONFLICT (election, node_id, incarnation) DO UPDATE
+            SET priority = excluded.priority, backend_pid = excluded.backend_pid, presence = $6
         """, all.Column(c => c.Who.Election), all.Column(c => c.Who.Id.NodeId), all.Column(c => c.Who.Id.Incarnation), all.Column(c => c.Who.Priority), all.Column(c => c.Waits), presence);
 }

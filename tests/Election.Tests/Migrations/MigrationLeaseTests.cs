@@ -7,7 +7,7 @@ using AspireElection.Tests.Hosting;
 
 namespace AspireElection.Tests.Migrations;
 
-/// <summary>Migrations while several builds run side by side.</summary>
+/// <summary>Tests migrations while several builds run side by side.</summary>
 public sealed class MigrationLeaseTests : IAsyncDisposable
 {
     private readonly InProcessStore _store = new();
@@ -206,7 +206,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task TestElection_grants_the_lease_by_itself_and_can_run_the_migrations_again()
+    public async Task TestElection_grants_the_lease_automatically_and_can_run_the_migrations_again()
     {
         await using var test = new TestElection();
         await using var replica = new Replica("one", test, Healthy);

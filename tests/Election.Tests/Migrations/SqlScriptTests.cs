@@ -4,7 +4,7 @@ using AspireElection.Workers;
 
 namespace AspireElection.Tests.Migrations;
 
-/// <summary>How SQL files are found, decoded and split, without a server.</summary>
+/// <summary>Tests how SQL files are found, decoded and split. No server is needed.</summary>
 public sealed class SqlScriptTests
 {
     [Theory]

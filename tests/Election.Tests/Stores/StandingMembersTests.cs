@@ -3,7 +3,7 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Stores;
 
-/// <summary>What a candidate that waits in line on PostgreSQL has said with its wait, and is told of it.</summary>
+/// <summary>Tests the heartbeats that a waiting candidate sends with its PostgreSQL wait statement.</summary>
 public sealed class StandingMembersTests
 {
     private static readonly Member s_self = new("election", new CandidateId("node-1", "1"), Role.Follower, 0, null, 0);
@@ -14,7 +14,7 @@ public sealed class StandingMembersTests
     public StandingMembersTests() => _standing = new StandingMembers(_clock);
 
     [Fact]
-    public void What_went_with_the_wait_is_not_said_again_and_is_marked_as_remembered()
+    public void A_heartbeat_that_was_sent_with_a_wait_is_not_resent_and_returns_the_cached_members()
     {
         Assert.Null(_standing.Say(s_self));
         _standing.Heard(s_self, [s_self]);
@@ -25,7 +25,7 @@ public sealed class StandingMembersTests
     }
 
     [Fact]
-    public void What_is_new_or_was_heard_long_ago_is_said_now()
+    public void A_heartbeat_is_sent_immediately_if_it_changed_or_the_cached_response_is_old()
     {
         Assert.Null(_standing.Say(s_self));
         _standing.Heard(s_self, [s_self]);

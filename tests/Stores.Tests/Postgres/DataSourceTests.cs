@@ -4,7 +4,9 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>The store connects as the application's data source does, and leaves that data source's pool unchanged.</summary>
+/// <summary>
+/// The store connects as the application's data source does, and leaves that data source's pool unchanged.
+/// </summary>
 [Collection(SharedPostgres.Name)]
 public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(server)
 {
@@ -26,7 +28,7 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task A_login_that_gets_its_permissions_from_the_initializer_elects()
+    public async Task A_login_that_gets_its_permissions_from_the_initializer_can_acquire_a_lease()
     {
         await Server.QueryAsync($"""
             CREATE ROLE {_name}_owner; CREATE SCHEMA {_name} AUTHORIZATION {_name}_owner;

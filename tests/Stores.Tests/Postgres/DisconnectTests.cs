@@ -7,12 +7,14 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>What the end of a leader's session means, by <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
+/// <summary>
+/// Tests how <see cref="ElectionOptions.FailoverOnDisconnect"/> affects the failover after a leader's session ends.
+/// </summary>
 [Collection(SharedPostgres.Name)]
 public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(server)
 {
     [Fact]
-    public async Task With_false_a_node_that_arrives_after_the_session_ended_waits_for_the_leaders_lease_duration()
+    public async Task Without_FailoverOnDisconnect_a_late_node_waits_for_the_leaders_lease_duration()
     {
         var lease = TestLeases.Short;
         await Acquire(NewStore(), Stand("node-1", lease));
@@ -23,7 +25,7 @@ public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task With_false_a_release_and_a_reconnecting_leader_do_not_wait()
+    public async Task Without_FailoverOnDisconnect_a_release_or_a_reconnecting_leader_causes_no_wait()
     {
         var (store, candidacy) = (NewStore(), Waiting("node-1", LongLease));
         var first = await Acquire(store, candidacy);

@@ -4,14 +4,17 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>What people read when the server refuses or is away: one line, what to do, no password.</summary>
+/// <summary>
+/// Tests the error messages for a server that rejects the connection or is unavailable. Each is one line, gives advice,
+/// and omits the password.
+/// </summary>
 [Collection(SharedPostgres.Name)]
 public sealed class ErrorTests(PostgresServer server) : PostgresFacts(server)
 {
     private const string Secret = "not-the-password";
 
     [Fact]
-    public async Task A_wrong_password_is_named_without_being_told()
+    public async Task A_wrong_password_is_reported_without_revealing_it()
     {
         var message = await RefusalOf(s => s.Password = Secret);
         Assert.Contains("password authentication failed for user \"postgres\" (28P01); correct the password", message, StringComparison.Ordinal);
@@ -19,18 +22,18 @@ public sealed class ErrorTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task An_absent_database_is_named() =>
+    public async Task The_error_for_a_missing_database_names_the_database() =>
         Assert.Contains("database 'absent'", await RefusalOf(s => s.Database = "absent"), StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_server_that_does_not_run_is_named()
+    public async Task The_error_for_an_unreachable_server_names_its_address()
     {
         using var absent = new RefusingPort();
         Assert.Contains($"127.0.0.1:{absent.Port},", await RefusalOf(s => (s.Host, s.Port) = ("127.0.0.1", absent.Port)), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_data_source_that_hides_its_password_is_enough()
+    public async Task A_data_source_that_hides_its_password_works_and_is_not_disposed_with_the_store()
     {
         await using var source = NpgsqlDataSource.Create(Server.ConnectionString);
         Assert.DoesNotContain(Server.Password, source.ConnectionString, StringComparison.Ordinal);
@@ -54,7 +57,7 @@ public sealed class ErrorTests(PostgresServer server) : PostgresFacts(server)
         var observe = await Assert.ThrowsAsync<StoreUnavailableException>(async () =>
         {
             await foreach (var _ in store.ObserveAsync(Election, CancellationToken.None))
-                Assert.Fail("It cannot be observed.");
+                Assert.Fail("ObserveAsync returned a result instead of throwing.");
         });
         Assert.DoesNotContain(password, acquire.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain('\n', acquire.Message);

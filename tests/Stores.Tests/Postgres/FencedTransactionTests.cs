@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>Transactions that only the newest leader can have.</summary>
+/// <summary>Tests <see cref="PostgresFencedTransaction"/>, which rejects the writes of older terms.</summary>
 [Collection(SharedPostgres.Name)]
 public sealed class FencedTransactionTests(PostgresServer server) : PostgresFacts(server)
 {
@@ -24,7 +24,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     }
 
     [Fact]
-    public async Task What_was_not_committed_is_undone_and_fences_nobody()
+    public async Task An_uncommitted_transaction_is_rolled_back_and_does_not_advance_the_fence()
     {
         await CommitAsync(TermOf("node-1", 5));
         await using (await BeginAsync(TermOf("node-2", 9)))
@@ -36,14 +36,14 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     }
 
     [Fact]
-    public async Task Many_first_transactions_at_once_create_the_table_once()
+    public async Task Concurrent_first_transactions_create_the_fence_table_without_conflict()
     {
         await AskAsync<object>("DROP TABLE IF EXISTS election_fence; SELECT 1");
         await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => CommitAsync(TermOf("node-1", 5))));
     }
 
     [Fact]
-    public async Task A_silent_predecessor_does_not_hang_the_next_leader()
+    public async Task An_unresponsive_predecessor_does_not_block_the_next_leader()
     {
         var lease = TestLeases.Short;
         await CommitAsync(TermOf("node-0", 4));
@@ -55,7 +55,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     }
 
     [Fact]
-    public async Task A_predecessor_whose_statement_runs_on_is_waited_for_no_longer_than_promised()
+    public async Task The_wait_for_a_predecessors_running_statement_is_bounded_by_the_lock_timeout()
     {
         var lease = TimeSpan.FromSeconds(2);
         await CommitAsync(TermOf("node-0", 4));
@@ -73,7 +73,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     }
 
     [Fact]
-    public async Task A_predecessor_that_is_gone_does_not_go_on_running_its_statement()
+    public async Task The_statement_of_a_disconnected_predecessor_is_canceled()
     {
         await using var proxy = new TcpProxy(Server.Port);
         await using var cut = NpgsqlDataSource.Create(Through(proxy));
@@ -81,16 +81,16 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         await using var running = await PostgresFencedTransaction.BeginAsync(cut, TermOf("node-1", 5), Lease);
         await using var sleep = new NpgsqlCommand("SELECT pg_sleep(60)", running.Connection);
         var work = sleep.ExecuteNonQueryAsync();
-        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == 1, "its statement runs");
+        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == 1, "the predecessor's statement is running");
         var next = CommitAsync(TermOf("node-2", 6));
         proxy.Cut();
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => work);
-        // Far sooner than its lease, after which only an idle one is ended.
+        // This completes well within the lease duration. The idle timeout would not end a running statement.
         await next;
     }
 
     [Fact]
-    public async Task Its_limits_are_those_of_the_transaction_and_not_of_the_pool()
+    public async Task The_timeouts_apply_to_the_transaction_and_do_not_stay_on_the_pooled_connection()
     {
         var settings = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { NoResetOnClose = true, MaxPoolSize = 1 };
         await using var source = NpgsqlDataSource.Create(settings.ConnectionString);

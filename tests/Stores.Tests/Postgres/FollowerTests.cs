@@ -3,7 +3,9 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>What a follower that only waits costs, and that saying more with a wait does not harm the wait.</summary>
+/// <summary>
+/// Tests what an idle follower costs, and that the statements sent with a wait do not disrupt the wait.
+/// </summary>
 [Collection(SharedPostgres.Name)]
 public sealed class FollowerTests(PostgresServer server, ITestOutputHelper output) : PostgresFacts(server)
 {
@@ -11,7 +13,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
 
     [Fact]
     [FullTier]
-    public async Task At_default_settings_an_idle_follower_does_one_round_trip_in_ten_seconds()
+    public async Task With_default_settings_an_idle_follower_makes_one_round_trip_every_ten_seconds()
     {
         await using var proxy = new CountingProxy(Server.Port);
         await using var leader = new Candidate(Election, NewStore(), new ElectionOptions { NodeId = "leader" });
@@ -24,27 +26,28 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         for (var second = 0; second < 60; second++)
         {
             await UntilElapsedAsync(TimeSpan.FromSeconds(1));
-            // Its heartbeats are answered from memory: that the server answers is known by the waits alone.
+            // The follower's heartbeats are served from the cache, so only its waits show that the server is
+            // responding.
             Assert.Equal(TimeSpan.Zero, follower.StoreOutage);
         }
 
         var done = proxy.Trips - trips;
         output.WriteLine($"{done} round trips in {Since(before).TotalSeconds:0.0} s");
         Assert.InRange(done, 5, 7);
-        // Waits that begin anew: what a benchmark of hand-overs must not count.
+        // These round trips only restart the wait, and a handover benchmark must not count them as requests.
         Assert.Equal(asked, proxy.Asked);
-        // It is seen to be alive, and sees that its leader is.
+        // The follower's heartbeat is current, and it still sees the leader.
         Assert.InRange(await AskAsync<DateTime>(Beat, Election) - beat, TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(75));
         Assert.Equal(("leader", Role.Follower), (follower.Leader?.NodeId, follower.Role));
         Assert.Equal(2, follower.Members.Count);
         Assert.Null(follower.StoreTrouble);
 
-        // What changes is said at once.
+        // A change is sent immediately.
         follower.Priority = -2;
-        await Until(async () => await AskAsync<int>("SELECT priority FROM node_records WHERE election = $1 AND id = 'follower'", Election) == -2, "its priority is known");
+        await Until(async () => await AskAsync<int>("SELECT priority FROM node_records WHERE election = $1 AND id = 'follower'", Election) == -2, "the follower's new priority is recorded");
         await leader.ResignAsync();
-        await Until(() => follower.IsLeader, "it leads");
-        await Until(async () => await AskAsync<string>("SELECT status FROM node_records WHERE election = $1 AND id = 'follower'", Election) == "leader", "it is listed as leader");
+        await Until(() => follower.IsLeader, "the follower leads");
+        await Until(async () => await AskAsync<string>("SELECT status FROM node_records WHERE election = $1 AND id = 'follower'", Election) == "leader", "the follower is listed as the leader");
 
         static async Task UntilElapsedAsync(TimeSpan duration)
         {
@@ -55,12 +58,12 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
 
     [Fact]
     [FullTier]
-    public async Task A_wait_that_took_too_long_begins_anew_in_the_same_session()
+    public async Task A_wait_that_times_out_is_restarted_in_the_same_session()
     {
         const string Waiting = "SELECT pid FROM pg_stat_activity WHERE application_name = 'AspireElection 0 follower' AND wait_event = 'advisory'";
         await Acquire(NewStore(), Stand("leader"));
         _ = Acquire(NewStore(), Stand("follower"));
-        await Until(async () => await AskAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "it waits");
+        await Until(async () => await AskAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "the follower is waiting");
         var (session, since) = (await AskAsync<int>(Waiting), Clock.GetTimestamp());
         var waits = new HashSet<DateTime>();
         while ((waits.Count < 3 || Since(since) < WaitStatement.Longest * 2) && Since(since) < WaitStatement.Longest * 3)
@@ -71,12 +74,12 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         }
 
         Assert.InRange(waits.Count, 3, int.MaxValue);
-        await Until(async () => await AskAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "it still waits");
+        await Until(async () => await AskAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "the follower is still waiting");
         Assert.Equal(session, await AskAsync<int>(Waiting));
     }
 
     [Fact]
-    public async Task A_waiter_says_with_its_wait_that_it_is_here()
+    public async Task A_waiter_sends_its_heartbeat_with_its_wait_statement()
     {
         var (store, standing) = (NewStore(), Stand("follower"));
         var leader = await Acquire(NewStore(), Stand("leader"));
@@ -84,7 +87,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         var said = await AskAsync<DateTime>(Beat, Election);
         var waiting = Acquire(store, standing);
         await UntilWaiting(1);
-        await Until(async () => await AskAsync<DateTime>(Beat, Election) > said, "it is seen to be here");
+        await Until(async () => await AskAsync<DateTime>(Beat, Election) > said, "the follower's heartbeat is updated");
         await TerminateHolderAsync();
         Assert.True((await waiting).Term.Token > leader.Term.Token);
     }
@@ -92,7 +95,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     [Theory]
     [InlineData("LOCK TABLE node_records IN ACCESS EXCLUSIVE MODE")]
     [InlineData("SELECT FROM node_records FOR UPDATE")]
-    public async Task A_waiter_that_cannot_say_so_waits_all_the_same_and_is_granted_the_seat(string block)
+    public async Task A_waiter_whose_heartbeat_is_blocked_still_waits_and_acquires_the_lease(string block)
     {
         var (store, standing) = (NewStore(), Stand("follower"));
         await Acquire(NewStore(), Stand("leader"));

@@ -3,14 +3,17 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>Waiters that are dead or frozen, as processes of their own, ahead of a live one.</summary>
+/// <summary>
+/// Tests the handover to a live waiter that is queued behind dead or frozen worker processes, and the release of a
+/// lease.
+/// </summary>
 [Collection(SharedPostgres.Name)]
 public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
 {
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Dead_waiters_leave_the_line_and_frozen_ones_cost_a_grace_each_and_not_a_lease()
+    public async Task Dead_waiters_leave_the_queue_and_each_frozen_one_delays_the_handover_only_briefly()
     {
         var store = NewStore();
         var leader = await Acquire(store, Stand("leader", Lease * 2));
@@ -19,7 +22,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         await using var three = Worker("dead");
         await Wait.UntilAsync(async () => await CountWaitingAsync() == 3, "the workers start and wait in the queue", within: Lease);
 
-        // Within the time of a check of the connection, far below that after which a waiter queues again.
+        // The server notices within the connection check interval, well before a waiter would restart its wait.
         var killed = Clock.GetTimestamp();
         Signal.Send(three.Id, Signal.Kill);
         await UntilWaiting(2);
@@ -33,15 +36,15 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
         var next = await waiting;
         Assert.Equal("now-alive", next.Term.Candidate.NodeId);
-        Assert.True(Since(released) >= TimeSpan.FromMilliseconds(190), "The frozen candidates were not given their turns.");
+        Assert.True(Since(released) >= TimeSpan.FromMilliseconds(190), "The frozen candidates were not given their head starts.");
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(released), "The handover past two frozen candidates");
 
-        // Who missed its turn stands again, and is granted the next.
+        // The candidates that missed their slots wait again, and one of them acquires the next term.
         Signal.Send(one.Id, Signal.Continue);
         Signal.Send(two.Id, Signal.Continue);
         await UntilWaiting(2);
         await store.ReleaseAsync(next.Term, CancellationToken.None);
-        await Until(() => one.BecameLeader || two.BecameLeader, "one that missed its turn leads");
+        await Until(() => one.BecameLeader || two.BecameLeader, "a resumed worker leads");
     }
 
     [Fact]
@@ -52,18 +55,18 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         var store = NewStore();
         var leader = await Acquire(store, Stand("leader"));
         var waiting = Acquire(NewStore(), Stand("waiter"));
-        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter' AND wait_event = 'advisory'") == 1, "it waits");
+        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter' AND wait_event = 'advisory'") == 1, "the candidate is waiting");
         await AskAsync<object>("CREATE TABLE IF NOT EXISTS grace_tests (id int); SELECT 1");
         for (var write = 0; write < 50; write++)
             await AskAsync<object>("INSERT INTO grace_tests VALUES (1) RETURNING id");
         Assert.True(await AskAsync<int>(Oldest) >= 50);
-        await Until(async () => await AskAsync<int>(Oldest) < 50 && await CountWaitingAsync() == 1, "it queued again");
+        await Until(async () => await AskAsync<int>(Oldest) < 50 && await CountWaitingAsync() == 1, "the candidate has restarted its wait");
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
         await waiting;
     }
 
     [Fact]
-    public async Task A_table_that_somebody_keeps_locked_does_not_keep_a_seat_that_is_given_back()
+    public async Task A_locked_table_does_not_block_the_release_of_a_lease()
     {
         var store = NewStore();
         var leader = await Acquire(store, Stand("leader"));
@@ -72,13 +75,13 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         await using var transaction = await LockAsync("LOCK TABLE election_terms IN ACCESS EXCLUSIVE MODE");
         var released = store.ReleaseAsync(leader.Term, CancellationToken.None).AsTask();
         await released.WaitAsync(Bound);
-        Assert.False(waiting.IsCompleted, "it took a term whose table was locked");
+        Assert.False(waiting.IsCompleted, "The waiter acquired the lease while the table was locked.");
         await transaction.RollbackAsync();
         await waiting;
     }
 
     [Fact]
-    public async Task A_term_that_is_given_back_is_marked_for_who_comes_later()
+    public async Task A_later_candidate_sees_that_the_previous_term_was_released()
     {
         var store = NewStore();
         var leader = await Acquire(store, Stand("leader"));
@@ -88,7 +91,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_rehearsal_leaves_no_row()
+    public async Task The_warm_up_leaves_no_row()
     {
         var store = NewStore();
         await Acquire(store, Stand("leader"));

@@ -2,7 +2,7 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>Facts each of which harms a server of its own.</summary>
+/// <summary>Base class for tests that inject server faults. Each test gets a dedicated server.</summary>
 public abstract class HarmedServerFacts() : PostgresFacts(new PostgresServer())
 {
     public override async ValueTask InitializeAsync() => await Server.StartAsync();

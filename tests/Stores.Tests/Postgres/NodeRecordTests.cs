@@ -2,12 +2,12 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>What <c>node_records</c> says of leaders.</summary>
+/// <summary>Tests how leaders are recorded in <c>node_records</c>.</summary>
 [Collection(SharedPostgres.Name)]
 public sealed class NodeRecordTests(PostgresServer server) : PostgresFacts(server)
 {
     [Fact]
-    public async Task A_late_heartbeat_of_a_leader_that_was_succeeded_makes_it_a_follower()
+    public async Task A_late_heartbeat_from_a_replaced_leader_records_it_as_a_follower()
     {
         var store = NewStore();
         var past = await Acquire(store, Stand("past"));

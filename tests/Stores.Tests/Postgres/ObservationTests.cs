@@ -2,12 +2,12 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>What is seen of a seat whose row says more than its lock.</summary>
+/// <summary>Tests what observers see when a lease's row names a leader that no longer holds the lock.</summary>
 [Collection(SharedPostgres.Name)]
 public sealed class ObservationTests(PostgresServer server) : PostgresFacts(server)
 {
     [Fact]
-    public async Task A_leader_whose_session_is_gone_is_not_seen_any_more()
+    public async Task A_leader_whose_session_has_ended_is_no_longer_reported_to_observers()
     {
         var grant = await Acquire(NewStore(), Stand("node-1"));
         Assert.Equal(grant.Term.Token, (await SeenAsync()).Leader?.Term);

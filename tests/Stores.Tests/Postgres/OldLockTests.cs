@@ -6,7 +6,10 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>A candidate in line behind a leader of an older version, and before a follower of that version. Both are bare sessions here.</summary>
+/// <summary>
+/// Tests a candidate that is queued between a leader and a follower of an older version. Plain sessions simulate both
+/// old nodes.
+/// </summary>
 [Collection(SharedPostgres.Name)]
 public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
 {
@@ -37,12 +40,12 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
 
     [Fact]
     [FullTier]
-    public async Task It_has_its_turn_and_keeps_the_old_follower_out_until_it_resigns()
+    public async Task A_queued_candidate_acquires_the_lease_before_the_old_follower_and_excludes_it()
     {
         var (leader, store) = (await OldLeaderAsync(), NewStore());
         var campaign = Acquire(store, Stand("new"));
         var follower = Task.CompletedTask;
-        // A turn lasts a quarter of a second: on a busy machine one may be missed, and the old follower leads.
+        // A reservation lasts 250 ms. On a busy machine the candidate may miss one, and then the old follower leads.
         for (var round = 0; round < 3 && !campaign.IsCompleted; round++)
         {
             (var next, follower) = await OldFollowerBehindAsync();
@@ -51,26 +54,26 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
             leader = next;
         }
 
-        Assert.False(follower.IsCompleted, "the old follower came first");
+        Assert.False(follower.IsCompleted, "The old follower acquired the lock first.");
         var grant = await campaign;
         Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant));
         Assert.Equal(1, await AskAsync<long>(InLine));
 
         await store.ReleaseAsync(grant.Term, Ending);
         await follower.WaitAsync(Bound);
-        // The lock was given back, and did not merely end with its session.
+        // The session is still open, so the lock was released explicitly.
         Assert.Equal(1, await AskAsync<long>("SELECT count(*) FROM election_terms JOIN pg_stat_activity ON pid = backend_pid WHERE election = $1", Election));
     }
 
     [Fact, FullTier]
-    public async Task It_stands_in_line_anew_after_the_longest_wait()
+    public async Task A_wait_for_the_legacy_lock_that_times_out_is_restarted_in_the_same_session()
     {
         const string Waits = "SELECT max(query_start) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 patient' AND wait_event = 'advisory'";
         var leader = await OldLeaderAsync();
         var campaign = Campaign(NewStore(), Stand("patient"));
-        await Until(async () => await AskAsync<long>(InLine) == 1, "it waits");
+        await Until(async () => await AskAsync<long>(InLine) == 1, "the candidate is waiting");
         var (since, session) = (await AskAsync<DateTime>(Waits), await AskAsync<int>(InLine.Replace("count(*)", "pid", StringComparison.Ordinal)));
-        await Until(async () => await AskAsync<object>(Waits) is DateTime again && again > since, "it waits anew");
+        await Until(async () => await AskAsync<object>(Waits) is DateTime again && again > since, "the candidate has restarted its wait");
 
         await leader.RunAsync([new(Resign)], Ending);
         await campaign.WaitAsync(Bound);
@@ -78,7 +81,7 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_turn_in_which_the_seat_is_refused_goes_on()
+    public async Task The_reservation_passes_to_the_old_follower_if_the_candidate_cannot_acquire_the_lease()
     {
         var leader = await OldLeaderAsync();
         var campaign = Campaign(NewStore(), Stand("new"));
@@ -90,7 +93,7 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_frozen_candidate_loses_its_turn()
+    public async Task A_frozen_candidate_loses_its_reservation()
     {
         var leader = await OldLeaderAsync();
         var frozen = Keep(new WorkerProcess($"--store postgres --lock-name {Election} --lease-duration 60s", $"ConnectionStrings__postgres={Server.ConnectionString}"));
@@ -98,7 +101,7 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
         var (_, follower) = await OldFollowerBehindAsync();
 
         Signal.Send(frozen.Id, Signal.Stop);
-        await Until(() => LinuxProcess.IsStopped(frozen.Id), "it stands still");
+        await Until(() => LinuxProcess.IsStopped(frozen.Id), "the worker is frozen");
         await leader.RunAsync([new(Resign)], Ending);
         await follower.WaitAsync(Bound);
     }
@@ -117,7 +120,7 @@ public sealed class OldLockTests(PostgresServer server) : PostgresFacts(server)
         await Until(async () => await AskAsync<long>(InLine) == 1, "the candidate waits");
         var session = await OpenAsync();
         var granted = session.RunAsync([new($"SELECT pg_advisory_lock({Key})")], Ending);
-        await Until(async () => await AskAsync<long>(InLine) == 2, "the old follower waits behind it");
+        await Until(async () => await AskAsync<long>(InLine) == 2, "the old follower waits behind the candidate");
         return (session, granted);
     }
 

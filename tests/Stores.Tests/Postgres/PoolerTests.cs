@@ -7,14 +7,15 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>PgBouncer in between: only a session that is the candidate's alone can hold a seat.</summary>
+/// <summary>Tests the store behind PgBouncer. Only a session that no other client shares can hold a lease.</summary>
 [Collection(SharedPostgres.Name)]
 public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
 {
     /// <summary>The settings, subscriptions and locks that a client has left on the backend.</summary>
     private const string SessionChanges = """
         SELECT concat(
-            (SELECT string_agg(name, ' ') FROM pg_settings WHERE source = 'session' AND name NOT IN ('application_name', 'client_encoding')),
+            (SELECT string_agg(name, ' ') FROM pg_settings
+                WHERE source = 'session' AND name NOT IN ('application_name', 'client_encoding')),
             (SELECT string_agg(channel, ' ') FROM pg_listening_channels() AS channel),
             (SELECT string_agg(locktype, ' ') FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory'))
         """;
@@ -34,10 +35,10 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     [InlineData("transaction", false)]
     [InlineData("transaction", true)]
     [InlineData("statement", false)]
-    public async Task One_that_keeps_no_session_is_refused_whatever_was_declared(string mode, bool roundRobin)
+    public async Task A_pooler_that_shares_sessions_is_refused_even_if_it_is_declared_as_a_session_pooler(string mode, bool roundRobin)
     {
         await using var pooler = await PgBouncer.StartAsync(Server, mode, roundRobin);
-        // Several idle server sessions, so that not every connection is given the same one by chance.
+        // Create several idle server sessions, so that the connections do not all get the same one by chance.
         if (mode == "transaction")
             await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => HoldAsync(pooler, TimeSpan.FromMilliseconds(50))));
         var refused = await Refused(NewStore(pooler.ConnectionString, behindSessionPooler: true));
@@ -114,7 +115,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_declared_one_in_session_mode_serves_a_seat_and_its_line()
+    public async Task A_declared_session_pooler_supports_renewal_and_handover_to_a_waiter()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
         var lease = TestLeases.Short;
@@ -131,26 +132,26 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task Behind_one_in_session_mode_the_server_ends_a_silent_leader_all_the_same()
+    public async Task Behind_a_session_pooler_an_unrenewed_lease_still_expires()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
         var lease = TestLeases.Short;
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var store = NewStore(pooler.ConnectionString, true);
         var grant = await Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));
-        Assert.True(await doubted.Task.WaitAsync(Bound) >= grant.AnchoredAt + lease.ToTicksOf(Clock), "ended while its leader still trusted in it");
+        Assert.True(await doubted.Task.WaitAsync(Bound) >= grant.AnchoredAt + lease.ToTicksOf(Clock), "The lease ended within the leader's trust window.");
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant, lease));
     }
 
     [Fact]
-    public async Task A_heartbeat_that_another_backend_answers_means_that_the_seat_is_lost()
+    public async Task The_lease_is_lost_if_a_different_backend_responds_to_the_heartbeat()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
         var store = NewStore(pooler.ConnectionString, true);
         var grant = await Acquire(store, Stand("node-1"));
         await pooler.ReconfigureAsync("transaction");
         var holder = await AskAsync<int>("SELECT backend_pid FROM election_terms WHERE token = $1", grant.Term.Token);
-        // The next heartbeat frees the server session, and somebody else is given it with the lock.
+        // The next heartbeat returns the backend to the pool, and another client gets it together with the lock.
         await Until(async () =>
         {
             Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant));
@@ -162,7 +163,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
                 return false;
             Assert.Equal(RenewAnswer.Lost, await Renew(store, grant));
             return true;
-        }, "the pooler gives the locked session to somebody else");
+        }, "the pooler gives the locked session to another client");
     }
 
     private static async Task HoldAsync(PgBouncer pooler, TimeSpan duration)

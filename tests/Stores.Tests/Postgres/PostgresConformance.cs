@@ -11,10 +11,10 @@ public sealed class PostgresConformance(PostgresServer server) : StoreConformanc
 
     protected override Func<Task>? Wipe => WipeAsync;
 
-    /// <summary>A seat that nobody knows of ends with its session, which the server ends after a lease.</summary>
+    /// <summary>An orphaned lease ends with its session, which the server closes after one lease duration.</summary>
     protected override bool ReclaimsOrphans => false;
 
-    /// <summary>Who waits behind a better one tries after this time.</summary>
+    /// <summary>How long a candidate yields to a higher-ranked waiter before it tries to acquire the lease.</summary>
     protected override TimeSpan Turn => TimeSpan.FromMilliseconds(90);
 
     public override async ValueTask DisposeAsync()
@@ -36,17 +36,21 @@ public sealed class PostgresConformance(PostgresServer server) : StoreConformanc
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
-            // Nobody has waited yet since the server was wiped.
+            // No candidate has re-created the table since the server was wiped.
             return 0;
         }
     }
 
-    /// <summary>As a server that was replaced by an empty one: sessions end, tables are gone.</summary>
+    /// <summary>
+    /// Simulates replacing the server with an empty one by terminating all sessions and dropping the tables.
+    /// </summary>
     private async Task WipeAsync()
     {
         await using var wipe = _source.CreateCommand("""
-            SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid();
-            DROP TABLE IF EXISTS election_terms, election_marker, node_records, election_ledger, election_ledger_fence, election_log, election_waiters
+            SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity
+                WHERE datname = current_database() AND pid <> pg_backend_pid();
+            DROP TABLE IF EXISTS election_terms, election_marker, node_records, election_ledger, election_ledger_fence,
+                election_log, election_waiters
             """);
         await wipe.ExecuteNonQueryAsync();
     }

@@ -6,7 +6,9 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>What the facts about the PostgreSQL store have in common: stores, candidates and a look into the server.</summary>
+/// <summary>
+/// Base class for tests of the PostgreSQL store, with helpers that create stores and inspect the server.
+/// </summary>
 public abstract class PostgresFacts(PostgresServer server) : StoreFacts
 {
     private NpgsqlDataSource? _source;
@@ -38,7 +40,9 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
         return (T)(await command.ExecuteScalarAsync().WaitAsync(Bound))!;
     }
 
-    /// <summary>Somebody else, who keeps what a statement has locked until the end of its transaction.</summary>
+    /// <summary>
+    /// Runs a statement in a separate session, which holds the statement's locks until the returned transaction ends.
+    /// </summary>
     protected async Task<NpgsqlTransaction> LockAsync(string sql)
     {
         var other = Keep(await Source.OpenConnectionAsync());
@@ -48,7 +52,7 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
         return transaction;
     }
 
-    /// <summary>Why a store grants nothing, which it says in one line.</summary>
+    /// <summary>Asserts that acquiring a lease fails with a one-line message, and returns that message.</summary>
     protected async Task<string> Refused(PostgresStore store)
     {
         var message = (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("refused")))).Message;
@@ -57,28 +61,31 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
     }
 
     protected Task UntilSessionIsGone(string node) => Until(
-        async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = $1", $"AspireElection 0 {node}") == 0, "its session is gone");
+        async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = $1", $"AspireElection 0 {node}") == 0, "the node's session has ended");
 
     protected async Task MakeTablesAsync() => await NewStore().ListAsync(Election, CancellationToken.None);
 
-    /// <summary>How many wait for the seat of an election, as the register of a database has it; parameter 1 is the election.</summary>
+    /// <summary>
+    /// Counts the live waiters of an election in <c>election_waiters</c>. Parameter 1 is the election.
+    /// </summary>
     internal const string CountWaitingSql = """
         SELECT count(*) FROM election_waiters w JOIN pg_locks l ON l.pid = w.backend_pid
-        WHERE election = $1 AND l.locktype = 'advisory' AND l.granted AND l.objsubid = 2 AND l.objid::bigint = w.presence
+        WHERE election = $1 AND l.locktype = 'advisory' AND l.granted AND l.objsubid = 2
+            AND l.objid::bigint = w.presence
         """;
 
-    /// <summary>Ends the sessions that hold the seat, as an administrator does.</summary>
+    /// <summary>Terminates the sessions that hold the lease, as an administrator would.</summary>
     protected Task<long> TerminateHolderAsync() => AskAsync<long>(
         "SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE locktype = 'advisory' AND granted AND (classid::bigint << 32 | objid::bigint) = $1",
         SeatKey.OfOlder(Election));
 
     protected Task<long> CountWaitingAsync() => AskAsync<long>(CountWaitingSql, Election);
 
-    protected Task UntilWaiting(int count) => Until(async () => await CountWaitingAsync() == count, $"{count} wait in line");
+    protected Task UntilWaiting(int count) => Until(async () => await CountWaitingAsync() == count, $"{count} candidate(s) are waiting");
 
     /// <summary>
-    /// Fails unless the preferred node acquired the lease. On a busy machine that node may miss its turn of 100 ms; another node may
-    /// then acquire the lease, but only after that turn.
+    /// Fails unless the preferred node acquired the lease. On a busy machine that node may miss its head start of 100
+    /// ms. Another node may then acquire the lease, but only after that time.
     /// </summary>
     protected static void AssertPreferred(string node, Grant grant, long freedAt)
     {

@@ -7,7 +7,10 @@ public abstract class RecoveryFacts : HarmedServerFacts
 {
     protected static readonly TimeSpan Lease = TimeSpan.FromSeconds(3);
 
-    /// <summary>A term and its release where there is one; as it comes, or on disk.</summary>
+    /// <summary>
+    /// Acquires a lease and optionally releases it. If <paramref name="durable"/> is true, the result is then flushed
+    /// to disk.
+    /// </summary>
     protected async Task<(PostgresStore Store, Term Term)> LeadAsync(TimeSpan lease, bool released, bool durable = true)
     {
         var store = NewStore();
@@ -26,6 +29,6 @@ public abstract class RecoveryFacts : HarmedServerFacts
         var next = await AcquireOnceBack(NewStore(server), () => candidate is { } own ? new Candidacy(Election, own, lease) : Stand("node-2", lease));
         var waited = TimeSpan.FromSeconds((double)(next.AnchoredAt - broken) / Clock.TimestampFrequency);
         Assert.True(next.Term.Token > before.Token);
-        Assert.True(immediately ? waited < lease : waited >= lease, $"taken {waited.TotalSeconds:0.000} s after the server broke off");
+        Assert.True(immediately ? waited < lease : waited >= lease, $"The lease was acquired {waited.TotalSeconds:0.000} s after the server fault.");
     }
 }

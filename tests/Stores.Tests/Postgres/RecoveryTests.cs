@@ -3,9 +3,9 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Stores.Tests.Postgres;
 
 /// <summary>
-/// A server that restarted, crashed or was promoted forgets its locks, not its tables: a term that was not released is
-/// waited out, because its leader may still trust in it. After a crash or a promotion so is one that was released: the term
-/// after it may be lost.
+/// A server that restarted, crashed or was promoted loses its locks but keeps its tables. Candidates wait for an
+/// unreleased term to expire, because its leader may still trust it. After a crash or a promotion they also wait for a
+/// released term, because a later term may have been lost.
 /// </summary>
 public sealed class RecoveryTests : RecoveryFacts
 {
@@ -21,14 +21,14 @@ public sealed class RecoveryTests : RecoveryFacts
     [Theory]
     [InlineData(true, Traits = ["Run", "all"])]
     [InlineData(false)]
-    public async Task After_the_crash_of_a_backend_a_term_is_waited_out(bool released)
+    public async Task After_a_backend_crash_the_next_term_waits_for_the_lease_to_expire(bool released)
     {
         var (one, before) = await LeadAsync(Lease, released);
         var start = await Server.QueryAsync("SELECT pg_postmaster_start_time()");
         var broken = Clock.GetTimestamp();
         var checkpointer = await PidOfAsync("checkpointer");
         Signal.Send(checkpointer, Signal.Kill);
-        // Until the postmaster notices the crash, the server runs on and may grant a released lease immediately.
+        // Until the postmaster notices the crash, the server keeps running and may grant a released lease immediately.
         await Until(() => IsReplacedAsync(checkpointer), "the server has recovered");
         await FollowAsync(Server.ConnectionString, before, broken, Lease, immediately: false);
         Assert.Equal(start, await Server.QueryAsync("SELECT pg_postmaster_start_time()"));
@@ -36,24 +36,25 @@ public sealed class RecoveryTests : RecoveryFacts
     }
 
     [Fact]
-    public Task After_a_promotion_a_term_is_waited_out() => PromoteAsync(released: false);
+    public Task After_a_promotion_the_next_term_waits_for_the_lease_to_expire() => PromoteAsync(released: false);
 
     [Fact, FullTier]
-    public Task After_a_promotion_a_released_term_is_waited_out() => PromoteAsync(released: true);
+    public Task After_a_promotion_the_next_term_waits_even_for_a_released_lease_to_expire() => PromoteAsync(released: true);
 
     private async Task PromoteAsync(bool released)
     {
-        // With its tables, so that a standby which has the term is known by their rows.
+        // Create the tables first, so that their rows show when the standby has received the term.
         await LeadAsync(Lease, released: true);
         var standby = Keep(await PostgresServer.StandbyOfAsync(Server));
         var (_, before) = await LeadAsync(Lease, released);
         await Until(
             async () => await standby.QueryAsync($"SELECT (released_token = token) = {released} FROM election_terms WHERE token = {before.Token}") is true,
             "the standby has the term");
-        // It has been up for longer than the lease: its own start says nothing about the last term.
+        // Let the standby run for longer than the lease duration, so that its start time reveals nothing about the last
+        // term.
         await Until(
             async () => await standby.QueryAsync($"SELECT clock_timestamp() - pg_postmaster_start_time() > interval '{Lease.TotalSeconds} s'") is true,
-            "the standby is up for a lease");
+            "the standby has run for one lease duration");
         var broken = Clock.GetTimestamp();
         Assert.Equal(true, await standby.QueryAsync("SELECT pg_promote()"));
         await FollowAsync(standby.ConnectionString, before, broken, Lease, immediately: false);
@@ -62,7 +63,7 @@ public sealed class RecoveryTests : RecoveryFacts
     [Theory]
     [InlineData(false)]
     [InlineData(true, Traits = ["Run", "all"])]
-    public async Task A_term_whose_row_a_crash_took_is_waited_out_though_the_one_before_was_released(bool byItsHolder)
+    public async Task A_term_that_was_lost_in_a_crash_must_expire_even_if_the_previous_term_was_released(bool byItsHolder)
     {
         var lease = TimeSpan.FromSeconds(5);
         var (_, before) = await LeadAsync(lease, released: true);
@@ -78,7 +79,7 @@ public sealed class RecoveryTests : RecoveryFacts
     [Theory]
     [InlineData(false)]
     [InlineData(true, Traits = ["Run", "all"])]
-    public async Task A_term_is_on_disk_before_it_counts_where_another_would_not_be_outlasted_or_have_its_number(bool notByDefault)
+    public async Task A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token(bool notByDefault)
     {
         if (notByDefault)
             await Server.QueryAsync("DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET synchronous_commit = off', current_database()); END $$");
@@ -90,20 +91,20 @@ public sealed class RecoveryTests : RecoveryFacts
         var asLong = await LeadAsync(TimeSpan.FromMinutes(1), released: true, durable: false);
         Assert.Equal(flushed, await FlushedAsync());
         var longer = await LeadAsync(TimeSpan.FromMinutes(2), released: false, durable: false);
-        flushed = await GrewAsync(flushed, "a longer lease");
+        flushed = await GrewAsync(flushed, "a term with a longer lease duration");
         Assert.Equal(RenewAnswer.Renewed, await longer.Store.RenewAsync(longer.Term, TimeSpan.FromMinutes(3), CancellationToken.None));
-        flushed = await GrewAsync(flushed, "a lease that was made longer");
+        flushed = await GrewAsync(flushed, "an extended lease duration");
         await longer.Store.ReleaseAsync(longer.Term, CancellationToken.None);
         Assert.Equal(flushed, await FlushedAsync());
         var ahead = Stand("node-1", TimeSpan.FromMinutes(1));
         ahead.SawToken(longer.Term.Token + 1_000_000_000_000);
         await AcquireOnceBack(NewStore(), () => ahead);
-        await GrewAsync(flushed, "a number that is ahead of the server's time");
+        await GrewAsync(flushed, "a token that is ahead of the server's time");
         Assert.True(asLong.Term.Token > first.Term.Token);
     }
 
     /// <summary>
-    /// The server writes what no commit waits for by a process of its own, which is stopped: a crash takes all of it then.
+    /// Stops the WAL writer process, which flushes asynchronous commits, so that a crash loses all of them.
     /// </summary>
     private async Task DiskStandsStillAsync() => Signal.Send(_stopped = await PidOfAsync("walwriter"), Signal.Stop);
 
@@ -112,7 +113,7 @@ public sealed class RecoveryTests : RecoveryFacts
     private async Task<string> GrewAsync(string before, string what)
     {
         var now = await FlushedAsync();
-        Assert.False(before == now, $"{what} waits for no disk");
+        Assert.False(before == now, $"The commit of {what} was not flushed to disk.");
         return now;
     }
 

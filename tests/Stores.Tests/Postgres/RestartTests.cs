@@ -1,6 +1,8 @@
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>A restarted server has lost its locks, so it must wait for a term that a leader may still trust to expire.</summary>
+/// <summary>
+/// A restarted server has lost its locks, so it must wait for a term that a leader may still trust to expire.
+/// </summary>
 public sealed class RestartTests : RecoveryFacts
 {
     [Theory]
@@ -8,10 +10,10 @@ public sealed class RestartTests : RecoveryFacts
     [InlineData(false, false)]
     [InlineData(false, true, Traits = ["Run", "all"])]
     [InlineData(true, true)]
-    public async Task After_a_restart_only_an_unreleased_term_is_waited_out_and_after_a_crash_any(bool released, bool killed)
+    public async Task After_a_restart_only_an_unreleased_term_must_expire_and_after_a_crash_every_term_must(bool released, bool killed)
     {
         var immediately = released && !killed;
-        // Far above what a recovery takes where nothing may be waited for.
+        // If no wait is expected, the lease duration is far longer than a recovery takes.
         var lease = immediately ? LongLease : Lease;
         var (one, before) = await LeadAsync(lease, released);
         var broken = Clock.GetTimestamp();

@@ -5,7 +5,9 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>Users and databases that are not made for an election: what still works, and what people read where it does not.</summary>
+/// <summary>
+/// Tests users and databases that were not set up for an election: what still works, and which errors are reported.
+/// </summary>
 public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), IClassFixture<PostgresServer>
 {
     private const string Secret = "role-password";
@@ -31,7 +33,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
-    public async Task A_user_who_may_not_create_tables_is_told_which_right_is_missing()
+    public async Task The_error_for_a_user_who_cannot_create_tables_names_the_missing_permission()
     {
         var refused = await Refused(NewStore(AsRole()));
         Assert.Contains("permission denied for schema public", refused, StringComparison.Ordinal);
@@ -51,7 +53,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
-    public async Task Rights_on_the_tables_alone_are_enough()
+    public async Task Permissions_on_the_existing_tables_are_sufficient()
     {
         var owner = NewStore(AsOwner());
         await owner.ListAsync(Election, CancellationToken.None);
@@ -71,7 +73,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
         }
 
         Assert.Equal(1, await store.RemoveStaleAsync(Election, TimeSpan.Zero, CancellationToken.None));
-        // A better candidate of another user is seen by this one's successor all the same.
+        // A higher-priority candidate is preferred even if it connects as a different user.
         var next = Acquire(store, Stand("node-2"));
         await UntilWaitingThere(1);
         var better = Acquire(owner, Stand("node-3", priority: 5));
@@ -85,7 +87,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     [Theory]
     [InlineData("SELECT 1")]
     [InlineData("DROP TABLE election_log")]
-    public async Task A_marker_that_would_outlast_a_crash_is_refused_and_what_to_do_is_said(string before)
+    public async Task A_logged_marker_table_is_refused_with_the_statement_that_fixes_it(string before)
     {
         await NewStore(AsOwner()).ListAsync(Election, CancellationToken.None);
         await OwnerAsync($"ALTER TABLE election_marker SET LOGGED; {before}");
@@ -100,17 +102,18 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     [Theory]
     [InlineData("default_transaction_read_only = on", "in a read-only transaction (25006); connect to the primary, or remove default_transaction_read_only")]
     [InlineData("search_path = nowhere", "create a schema of the user's search path, or set Search Path in the connection string")]
-    public async Task A_setting_of_the_user_in_which_no_election_can_be_is_named(string setting, string says)
+    public async Task A_role_setting_that_prevents_elections_is_named_in_the_error(string setting, string says)
     {
         await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}; ALTER ROLE {_name} SET {setting}");
         Assert.Contains(says, await Refused(NewStore(AsRole())), StringComparison.Ordinal);
     }
 
     [Fact, FullTier]
-    public async Task Time_limits_of_the_user_neither_end_a_wait_nor_a_term_nor_presence()
+    public async Task The_timeouts_of_the_role_do_not_end_a_wait_a_term_or_a_waiter_registration()
     {
         await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
-        // The limits are shorter than the time between two renewals, and long enough to open a session on a busy machine.
+        // The limits are shorter than the time between two renewals, and long enough to open a session on a busy
+        // machine.
         var lease = TimeSpan.FromSeconds(8);
         foreach (var limit in (string[])["statement_timeout", "lock_timeout", "idle_session_timeout", "idle_in_transaction_session_timeout"])
             await OwnerAsync($"ALTER ROLE {_name} SET {limit} = '2500ms'");
@@ -132,7 +135,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     [Theory]
     [InlineData("serializable")]
     [InlineData("repeatable read")]
-    public async Task A_user_with_more_isolation_than_usual_loses_no_write(string isolation)
+    public async Task A_user_with_a_stricter_isolation_level_loses_no_writes(string isolation)
     {
         await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}; ALTER ROLE {_name} SET default_transaction_isolation = '{isolation}'");
         var store = NewStore(AsRole());
@@ -157,7 +160,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
-    public async Task A_server_that_does_not_tell_its_place_in_the_log_has_leaders()
+    public async Task Elections_work_on_a_server_that_does_not_expose_its_WAL_position()
     {
         await OwnerAsync($"""
             CREATE SCHEMA aurora AUTHORIZATION {_name};
@@ -174,9 +177,9 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
-    public async Task Messages_that_cannot_be_sent_keep_nobody_from_taking_or_giving_back_a_seat()
+    public async Task Failing_notifications_do_not_prevent_acquiring_or_releasing_a_lease()
     {
-        // As a server whose queue of notifications is full.
+        // Simulate a server whose notification queue is full.
         await OwnerAsync($"""
             CREATE SCHEMA full_queue AUTHORIZATION {_name};
             CREATE FUNCTION full_queue.pg_notify(text, text) RETURNS void LANGUAGE plpgsql AS
@@ -188,7 +191,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
         {
             var grant = await Acquire(one, Stand("node-1"));
             var next = Acquire(two, Stand("node-2"));
-            await Until(async () => (long)(await OwnerAsync("SELECT count(*) FROM full_queue.election_waiters"))! == 1, "one waits");
+            await Until(async () => (long)(await OwnerAsync("SELECT count(*) FROM full_queue.election_waiters"))! == 1, "one candidate is waiting");
             var released = Clock.GetTimestamp();
             await one.ReleaseAsync(grant.Term, CancellationToken.None);
             await two.ReleaseAsync((await next).Term, CancellationToken.None);
@@ -197,7 +200,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
-    public async Task A_table_of_the_users_own_that_has_a_name_of_the_elections_is_named()
+    public async Task A_user_table_with_the_name_of_an_election_table_is_reported()
     {
         await OwnerAsync("CREATE TABLE node_records (id int)");
         var refused = await Refused(NewStore(AsOwner()));
@@ -211,7 +214,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     [Theory]
     [InlineData("CONNECTION LIMIT 1", "(53300); raise max_connections")]
     [InlineData("PASSWORD 'another'", "password authentication failed")]
-    public async Task A_user_who_can_connect_no_more_is_told_why_and_a_leader_keeps_its_seat(string change, string says)
+    public async Task A_user_who_can_no_longer_connect_gets_the_reason_and_the_leader_keeps_its_lease(string change, string says)
     {
         await OwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
         var leader = NewStore(AsRole());
@@ -225,7 +228,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
-    public async Task A_dropped_database_ends_the_term_at_once_and_is_named()
+    public async Task A_dropped_database_ends_the_term_immediately_and_is_reported()
     {
         var store = NewStore(AsOwner());
         var doubted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -237,20 +240,20 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
-    public async Task Elections_of_one_name_in_two_schemas_have_a_leader_each()
+    public async Task Elections_with_the_same_name_in_two_schemas_each_have_a_leader()
     {
         await OwnerAsync("CREATE SCHEMA one; CREATE SCHEMA two");
         foreach (var schema in (string[])["one", "two"])
         {
             var leader = await Acquire(NewStore($"{AsOwner()};Search Path={schema}"), Stand("node-1"));
             var waiting = Acquire(NewStore($"{AsOwner()};Search Path={schema}"), Stand("node-2"));
-            await Until(async () => await OwnerAsync($"SELECT count(*) FROM {schema}.election_waiters") is 1L, "one waits");
-            Assert.False(waiting.IsCompleted, $"two lead in the schema {schema} beside {leader.Term}");
+            await Until(async () => await OwnerAsync($"SELECT count(*) FROM {schema}.election_waiters") is 1L, "one candidate is waiting");
+            Assert.False(waiting.IsCompleted, $"Split brain in the schema {schema}: a second node leads beside {leader.Term}.");
         }
     }
 
     [Fact]
-    public async Task A_schema_that_is_there_takes_no_right_on_the_database()
+    public async Task An_existing_schema_requires_no_permission_on_the_database()
     {
         await OwnerAsync($"CREATE SCHEMA own AUTHORIZATION {_name}");
         await Acquire(Keep(new PostgresStore(AsRole(), Clock) { Schema = "own" }), Stand("node-1"));
@@ -260,7 +263,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     [Theory]
     [InlineData("TRUNCATE election_marker")]
     [InlineData("DROP TABLE election_terms, election_marker, election_waiters")]
-    public async Task A_session_goes_on_taking_seats_when_its_tables_were_lost(string loss)
+    public async Task A_session_keeps_acquiring_leases_after_its_tables_were_dropped_or_truncated(string loss)
     {
         var store = NewStore(AsOwner());
         await store.ReleaseAsync((await Acquire(store, Stand("node-1", _lease))).Term, CancellationToken.None);
@@ -270,14 +273,14 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     }
 
     [Fact]
-    public async Task The_tables_of_an_older_version_are_enough_for_a_user_who_may_create_none()
+    public async Task The_tables_of_an_older_version_are_sufficient_for_a_user_who_cannot_create_tables()
     {
         await NewStore(AsOwner()).ListAsync(Election, CancellationToken.None);
         await OwnerAsync($"DROP TABLE election_waiters; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
         var store = NewStore(AsRole());
         var grant = await Acquire(store, Stand("node-1"));
         var next = Acquire(NewStore(AsRole()), Stand("node-2"));
-        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE usename = $1 AND application_name LIKE '%node-2' AND wait_event = 'advisory'", _name) == 1, "one waits");
+        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE usename = $1 AND application_name LIKE '%node-2' AND wait_event = 'advisory'", _name) == 1, "one candidate is waiting");
         await store.ReleaseAsync(grant.Term, CancellationToken.None);
         Assert.True((await next).Term.Token > grant.Term.Token);
     }
@@ -287,7 +290,7 @@ public sealed class RightsTests(PostgresServer server) : PostgresFacts(server), 
     private string AsRole() => new NpgsqlConnectionStringBuilder(AsOwner()) { Username = _name, Password = Secret }.ConnectionString;
 
     private Task UntilWaitingThere(int count) => Until(
-        async () => (long)(await OwnerAsync(CountWaitingSql.Replace("$1", $"'{Election}'", StringComparison.Ordinal)))! == count, $"{count} wait in line");
+        async () => (long)(await OwnerAsync(CountWaitingSql.Replace("$1", $"'{Election}'", StringComparison.Ordinal)))! == count, $"{count} candidate(s) are waiting");
 
     private Task<object?> OwnerAsync(string sql) => Server.QueryAsync(sql, _name).WaitAsync(Bound);
 }

@@ -2,11 +2,11 @@ using AspireElection.Stores.Postgres;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>A server that hangs or is a standby.</summary>
+/// <summary>Tests a server that is unresponsive, is a standby, or has lost its synchronous standby.</summary>
 public sealed class ServerFaultTests : HarmedServerFacts
 {
     [Fact]
-    public async Task A_renewal_that_is_given_up_while_the_server_hangs_does_not_end_the_session()
+    public async Task Canceling_a_renewal_while_the_server_is_unresponsive_does_not_end_the_session()
     {
         var store = NewStore();
         var lease = TimeSpan.FromSeconds(30);
@@ -28,7 +28,7 @@ public sealed class ServerFaultTests : HarmedServerFacts
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_store_can_be_closed_while_an_observer_waits_for_a_server_that_hangs(bool tablesAreKnown)
+    public async Task A_store_can_be_disposed_while_an_observer_waits_for_an_unresponsive_server(bool tablesAreKnown)
     {
         var store = NewStore(Server.ConnectionString + ";Timeout=300;Command Timeout=0;Pooling=false");
         if (tablesAreKnown)
@@ -44,7 +44,7 @@ public sealed class ServerFaultTests : HarmedServerFacts
     [Fact]
     public async Task A_standby_is_refused()
     {
-        // With its tables, so that nothing but its being a standby is in the way.
+        // Create the tables first, so that being a standby is the server's only problem.
         await NewStore().ReleaseAsync((await AcquireAsync(NewStore(), Bound)).Term, CancellationToken.None);
         await Server.StopAsync();
         await File.WriteAllTextAsync(Path.Combine(Server.Folder, "data", "standby.signal"), string.Empty);
@@ -54,7 +54,7 @@ public sealed class ServerFaultTests : HarmedServerFacts
     }
 
     [Fact]
-    public async Task A_synchronous_standby_that_is_away_keeps_nobody_from_leading_and_is_named_where_a_write_waits_for_it()
+    public async Task An_unavailable_synchronous_standby_does_not_block_elections_and_is_reported_for_writes()
     {
         await Server.QueryAsync("ALTER SYSTEM SET synchronous_standby_names = 'away'");
         await Server.QueryAsync("SELECT pg_reload_conf()");
@@ -71,7 +71,7 @@ public sealed class ServerFaultTests : HarmedServerFacts
     [Fact]
     public async Task A_closed_session_with_a_temporary_table_releases_its_lock_without_the_synchronous_standby()
     {
-        // A user who may not create the missing register of waiters gets a temporary one.
+        // A user who cannot create the missing waiters table gets a temporary one.
         await AcquireOnceBack(NewStore(), () => Stand("owner", election: "another"));
         await Server.QueryAsync("""
             DROP TABLE election_waiters; CREATE ROLE limited LOGIN PASSWORD 'secret';

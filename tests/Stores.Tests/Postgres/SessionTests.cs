@@ -4,12 +4,12 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>The session that holds the seat: how its end is noticed, and what its leader can rely on.</summary>
+/// <summary>Tests the session that holds a lease: how its end is detected, and what its leader can rely on.</summary>
 [Collection(SharedPostgres.Name)]
 public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
 {
     [Fact]
-    public async Task A_leader_whose_store_is_closed_is_told_and_one_that_resigns_is_not()
+    public async Task Disposing_the_store_notifies_a_current_leader_but_not_one_that_has_resigned()
     {
         var store = NewStore();
         var (told, resignedIsTold) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), false);
@@ -22,31 +22,31 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_seat_that_is_not_renewed_ends_after_the_lease()
+    public async Task An_unrenewed_lease_ends_after_the_lease_duration()
     {
         var lease = TestLeases.Short;
         var store = NewStore();
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var grant = await Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));
         var endedAt = await doubted.Task.WaitAsync(Bound);
-        Assert.True(endedAt >= grant.AnchoredAt + lease.ToTicksOf(Clock), "ended while its leader still trusted in it");
+        Assert.True(endedAt >= grant.AnchoredAt + lease.ToTicksOf(Clock), "The lease ended within the leader's trust window.");
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant, lease));
         await UntilSessionIsGone("node-1");
     }
 
     [Fact]
-    public async Task A_silent_session_is_ended_by_the_server_after_the_lease()
+    public async Task The_server_ends_an_unresponsive_session_after_the_lease_duration()
     {
         var (lease, proxy) = (TestLeases.Short, Keep(new TcpProxy(Server.Port)));
         var grant = await Acquire(NewStore(Through(proxy)), Stand("node-1", lease));
-        // Before its first renewal, and so that its process cannot give the seat back.
+        // Drop the traffic before the first renewal, so that the process cannot release the lease either.
         proxy.BlackHole();
         await Acquire(NewStore(), Stand("node-2"));
-        Assert.True(Since(grant.AnchoredAt) >= lease, "taken while its leader still trusted in it");
+        Assert.True(Since(grant.AnchoredAt) >= lease, "The lease was acquired within the previous leader's trust window.");
     }
 
     [Fact]
-    public async Task Another_seat_does_not_shorten_a_lease_that_was_made_longer()
+    public async Task Acquiring_another_lease_does_not_shorten_an_extended_lease_duration()
     {
         var (store, lease) = (NewStore(), TestLeases.Short);
         var doubted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -57,7 +57,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_cancelled_acquire_leaves_the_line_and_no_session_behind()
+    public async Task A_canceled_acquisition_leaves_the_queue_and_closes_its_session()
     {
         var (leader, store) = (NewStore(), NewStore());
         await Acquire(leader, Stand("node-1"));
@@ -71,10 +71,10 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_session_holds_no_row_lock_and_no_transaction_open()
+    public async Task A_session_that_holds_a_lease_has_no_row_lock_or_open_transaction()
     {
         var grant = await Acquire(NewStore(), Stand("node-1"));
         await Until(async () => await AskAsync<string>(
-            "SELECT state FROM pg_stat_activity JOIN election_terms ON pid = backend_pid WHERE token = $1", grant.Term.Token) == "idle", "it is idle");
+            "SELECT state FROM pg_stat_activity JOIN election_terms ON pid = backend_pid WHERE token = $1", grant.Term.Token) == "idle", "the session is idle");
     }
 }

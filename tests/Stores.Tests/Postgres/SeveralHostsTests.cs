@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>A connection string with a primary and a standby.</summary>
+/// <summary>Tests a connection string that lists a primary and a standby.</summary>
 public sealed class SeveralHostsTests : HarmedServerFacts
 {
     private static readonly TimeSpan s_lease = TestLeases.Short;
@@ -16,7 +16,8 @@ public sealed class SeveralHostsTests : HarmedServerFacts
     {
         await Acquire(NewStore(), Stand("earlier", s_lease, election: "earlier"));
         var standby = Keep(await PostgresServer.StandbyOfAsync(Server));
-        // Npgsql's own timeouts are too long to help. The standby comes first, and only the data source knows the target.
+        // Npgsql's own timeouts are too long to help. The standby comes first, and only the data source knows the
+        // target.
         var hosts = new NpgsqlConnectionStringBuilder(Server.ConnectionString)
         {
             Host = $"127.0.0.1:{standby.Port},127.0.0.1:{Server.Port}",

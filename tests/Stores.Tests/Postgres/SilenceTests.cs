@@ -3,25 +3,28 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-/// <summary>A silent leader loses its seat after the lease, not before and not later, whatever else goes on at the server.</summary>
+/// <summary>
+/// Tests that an unresponsive leader loses its lease after exactly the lease duration, regardless of other server
+/// activity.
+/// </summary>
 public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server), IClassFixture<PostgresServer>
 {
     [Theory]
     [InlineData("Keepalive=1;Command Timeout=3", Traits = ["Run", "all"])]
     [InlineData("Pooling=true;Minimum Pool Size=1;Multiplexing=true")]
     [InlineData("Max Auto Prepare=20;Enlist=true;Options=-c idle_session_timeout=3000 -c statement_timeout=3000 -c lock_timeout=3000")]
-    public async Task Nothing_of_the_users_string_keeps_a_silent_session_nor_ends_it_early(string more)
+    public async Task Connection_string_settings_neither_prolong_nor_shorten_an_unrenewed_lease(string more)
     {
         var lease = TestLeases.Short;
         var store = NewStore($"{Server.ConnectionString};{more}");
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        // In line for longer than any of the limits of the string.
+        // The candidate waits for longer than any timeout in the connection string.
         await Acquire(NewStore(), Stand("node-0"));
         var waiting = Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));
         await UntilWaiting(1);
         await Until(async () => await AskAsync<bool>(
             "SELECT clock_timestamp() - query_start > interval '3500 ms' FROM pg_stat_activity WHERE application_name = 'AspireElection 0 node-1'"),
-            "it waits in one statement");
+            "one wait statement has outlasted the timeouts");
         var released = Clock.GetTimestamp();
         await TerminateHolderAsync();
         var grant = await waiting;
@@ -30,7 +33,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server),
     }
 
     [Fact]
-    public async Task Locked_tables_neither_lose_the_seat_of_a_leader_nor_keep_that_of_a_silent_one()
+    public async Task Locked_tables_prevent_neither_the_renewal_nor_the_expiry_of_a_lease()
     {
         var lease = TestLeases.Short;
         var store = NewStore();
@@ -47,7 +50,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server),
         while (Since(grant.AnchoredAt) < lease * 1.5 && await cadence.WaitForNextTickAsync());
         AssertLasted(lease, last, await doubted.Task.WaitAsync(Bound));
 
-        // Who is granted the seat cannot take its term meanwhile, and says why.
+        // The next candidate cannot record its term while the tables are locked, and the error explains why.
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(NewStore(), Stand("node-2", lease)));
         Assert.Contains("another session has locked the election's tables", refused.Message, StringComparison.Ordinal);
         await transaction.RollbackAsync();
@@ -55,7 +58,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server),
     }
 
     [Fact, FullTier]
-    public async Task A_flood_of_notifications_does_not_keep_the_seat_of_a_frozen_leader()
+    public async Task A_flood_of_notifications_does_not_prolong_the_lease_of_a_frozen_leader()
     {
         var lease = TestLeases.Short;
         await using var frozen = new WorkerProcess(
@@ -82,7 +85,7 @@ public sealed class SilenceTests(PostgresServer server) : PostgresFacts(server),
     private static void AssertLasted(TimeSpan lease, long from, long to)
     {
         var lasted = TimeSpan.FromSeconds((double)(to - from) / Clock.TimestampFrequency);
-        Assert.True(lasted >= lease - TimeSpan.FromMilliseconds(2), $"ended {(lease - lasted).TotalMilliseconds:0.0} ms early, while its leader still trusted in it");
-        TimingBounds.AssertAtMost(lease + TimeSpan.FromSeconds(5), lasted, "Ending the silent session");
+        Assert.True(lasted >= lease - TimeSpan.FromMilliseconds(2), $"The lease ended {(lease - lasted).TotalMilliseconds:0.0} ms early, within the leader's trust window.");
+        TimingBounds.AssertAtMost(lease + TimeSpan.FromSeconds(5), lasted, "Ending the idle session");
     }
 }

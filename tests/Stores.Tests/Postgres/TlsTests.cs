@@ -38,7 +38,8 @@ public sealed class TlsTests : HarmedServerFacts
         var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
         // The server writes the file itself, because it must own its key.
         await Server.QueryAsync($"""
-            COPY (SELECT string_to_table('{certificate.ExportCertificatePem()}' || chr(10) || '{key.ExportPkcs8PrivateKeyPem()}', chr(10)))
+            COPY (SELECT string_to_table('{certificate.ExportCertificatePem()}' || chr(10)
+                || '{key.ExportPkcs8PrivateKeyPem()}', chr(10)))
             TO PROGRAM 'umask 077 && tee server.crt > server.key'
             """);
         await Server.QueryAsync("ALTER SYSTEM SET ssl = on");

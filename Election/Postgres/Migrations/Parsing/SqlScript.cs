@@ -12,7 +12,9 @@ internal sealed partial record SqlScript(SqlMigration Migration, IReadOnlyList<S
 
     public const string MarkerAdvice = $"To run the file outside a transaction, make '{Marker}' its first line";
 
-    /// <exception cref="InvalidOperationException">The file cannot be applied as it was meant. The message names it.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The file cannot be applied as written. The message names the file.
+    /// </exception>
     public static SqlScript Parse(SqlMigration migration)
     {
         try
@@ -23,7 +25,7 @@ internal sealed partial record SqlScript(SqlMigration Migration, IReadOnlyList<S
             var statements = SqlSplitter.Split(migration.Sql).FindAll(statement => !IsIgnored(statement));
             if (statements.Find(statement => ProblemOf(statement, isTransactional) is not null) is { } refused)
                 throw new FormatException($"line {refused.Line}: {ProblemOf(refused, isTransactional)}");
-            // The whole file is one transaction, which its own COMMIT would end.
+            // The whole file runs in one transaction, which a COMMIT in the file would end early.
             if (isTransactional)
                 statements.RemoveAll(statement => statement.BeginsTransaction || statement.CommitsTransaction);
             return new SqlScript(migration, statements, isTransactional);
@@ -34,7 +36,10 @@ internal sealed partial record SqlScript(SqlMigration Migration, IReadOnlyList<S
         }
     }
 
-    /// <summary>pg_dump writes these. The text is already decoded and is sent as UTF-8, and <c>\restrict</c> only concerns psql.</summary>
+    /// <summary>
+    /// Whether the statement is pg_dump output that does not apply here. The text is already decoded and is sent as
+    /// UTF-8, and <c>\restrict</c> only affects psql.
+    /// </summary>
     private static bool IsIgnored(SqlStatement statement) =>
         statement.Is("SET CLIENT_ENCODING") || statement.Is("SET NAMES")
         || statement.Text.StartsWith(@"\restrict ", StringComparison.Ordinal) || statement.Text.StartsWith(@"\unrestrict ", StringComparison.Ordinal);
@@ -53,7 +58,7 @@ internal sealed partial record SqlScript(SqlMigration Migration, IReadOnlyList<S
         (statement.Has("CONCURRENTLY") && (statement.Has("INDEX CONCURRENTLY") || statement.Is("REINDEX") || statement.Has("DETACH PARTITION")))
         || statement.Is("VACUUM") || statement.Is("ALTER SYSTEM") || statement.Is("CREATE DATABASE") || statement.Is("DROP DATABASE");
 
-    /// <summary>The marker counts among the comment lines at the top of the file.</summary>
+    /// <summary>Matches the marker anywhere among the comment lines at the top of the file.</summary>
     [GeneratedRegex(@"\A\uFEFF?\s*(--[^\n]*\n\s*)*--[ \t]*aspire-election:[ \t]*no-transaction\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex LeadingMarker();
 }

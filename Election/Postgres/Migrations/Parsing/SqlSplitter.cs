@@ -3,7 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Splits a script into statements by PostgreSQL's lexical rules, in one pass. A psql command is a statement that begins with a backslash.</summary>
+/// <summary>
+/// Splits a script into statements by PostgreSQL's lexical rules, in one pass. A psql command is a statement that
+/// begins with a backslash.
+/// </summary>
 internal sealed partial class SqlSplitter
 {
     private const int KeywordsKept = 200;

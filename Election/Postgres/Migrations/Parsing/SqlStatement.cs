@@ -3,9 +3,11 @@ using Npgsql;
 namespace AspireElection.Jobs;
 
 /// <summary>One statement of a SQL file.</summary>
-/// <param name="Text">Without leading comments and the closing semicolon.</param>
-/// <param name="Keywords">Its unquoted words outside parentheses, in upper case and each followed by a space. Only the first few.</param>
-/// <param name="Line">The line on which it begins, from 1.</param>
+/// <param name="Text">The statement, without leading comments and the closing semicolon.</param>
+/// <param name="Keywords">
+/// The first few unquoted words outside parentheses, in upper case and each followed by a space.
+/// </param>
+/// <param name="Line">The 1-based line on which the statement starts.</param>
 /// <param name="CopyData">The rows that follow <c>COPY … FROM stdin</c>; otherwise null.</param>
 internal sealed record SqlStatement(string Text, string Keywords, int Line, string? CopyData = null)
 {
@@ -18,7 +20,8 @@ internal sealed record SqlStatement(string Text, string Keywords, int Line, stri
     public bool Has(string words) => Keywords.Contains($" {words} ", StringComparison.Ordinal);
 
     /// <summary>
-    /// The unused positional parameter makes Npgsql send the text as it is. Without one it splits at semicolons, which breaks <c>BEGIN ATOMIC</c> bodies.
+    /// Creates the command. The unused positional parameter makes Npgsql send the text unchanged. Without a parameter,
+    /// Npgsql splits the text at semicolons, which breaks <c>BEGIN ATOMIC</c> bodies.
     /// </summary>
     public NpgsqlBatchCommand ToCommand() => new(Text) { Parameters = { new NpgsqlParameter<bool> { TypedValue = true } } };
 }

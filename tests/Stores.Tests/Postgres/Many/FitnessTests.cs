@@ -7,21 +7,23 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres.Many;
 
-/// <summary>Where shared sessions are refused, where they wait, and how a host asks for them.</summary>
+/// <summary>
+/// Tests how shared sessions handle a lost term or an unavailable server, and how the elections of a host share them.
+/// </summary>
 [Collection(SharedSessionsPostgres.Name)]
 public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Who_waited_waits_out_a_term_that_the_store_has_lost_from_the_moment_its_wait_broke_off(bool leadsAnother)
+    public async Task A_waiter_waits_one_lease_duration_from_its_interrupted_wait_if_the_store_lost_the_term(bool leadsAnother)
     {
         var lease = TestLeases.Short;
         var (one, two) = (NewStore(), NewStore());
         var held = await Acquire(one, Stand("node-1"));
-        // It was last told of a leader some time ago, who has gone on renewing since.
+        // The waiter last saw the leader some time ago, and the leader has kept renewing since.
         var told = new Sighting(new Leader("node-1", held.Term.Candidate.Incarnation, null, held.Term.Token, DateTimeOffset.UnixEpoch), Clock.GetTimestamp());
-        // Then it has a session beside the one that waits, and that one ends first.
+        // If the waiter's store leads another election, it has a second session, which is terminated first.
         var other = leadsAnother ? await Acquire(two, StandFor($"{Election}-other", "node-2", lease)) : null;
         var waiting = Acquire(two, Knowing());
         await UntilWatched([Election]);
@@ -30,10 +32,10 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
         if (other is not null)
         {
             await Server.QueryAsync($"SELECT pg_terminate_backend(backend_pid) FROM election_terms WHERE token = {other.Term.Token}");
-            await Until(() => !Doubted.IsEmpty, "it has heard of that");
+            await Until(() => !Doubted.IsEmpty, "the store notices that its session ended");
         }
 
-        // Who waits goes before whom it waits for, as when the server dies.
+        // The waiting session ends before the holder's session, as it does when the server crashes.
         await Server.QueryAsync("SELECT count(pg_terminate_backend(pid, 5000)) FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'");
         await TerminateHolderAsync();
         Grant? next = null;
@@ -46,12 +48,12 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
             }
             catch (StoreUnavailableException)
             {
-                // As a candidate does: it stands anew.
+                // Campaign again, as a candidate would.
                 waiting = Acquire(two, Knowing());
                 return false;
             }
-        }, "it is granted the seat");
-        Assert.True(next!.AnchoredAt >= broken + lease.ToTicksOf(Clock), $"taken {(next.AnchoredAt - broken) * 1000.0 / Clock.TimestampFrequency:0} ms after the break");
+        }, "the waiter acquires the lease");
+        Assert.True(next!.AnchoredAt >= broken + lease.ToTicksOf(Clock), $"The lease was acquired only {(next.AnchoredAt - broken) * 1000.0 / Clock.TimestampFrequency:0} ms after the wait was interrupted.");
 
         Candidacy Knowing()
         {
@@ -62,7 +64,7 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
     }
 
     [Fact]
-    public async Task A_server_that_is_not_reached_is_said_to_be_so_to_all_who_wait()
+    public async Task An_unreachable_server_is_reported_to_every_candidate()
     {
         using var absent = new RefusingPort();
         var nowhere = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = absent.Port }.ConnectionString;
@@ -72,7 +74,7 @@ public sealed class FitnessTests(PostgresServer server) : SharedFacts(server)
     }
 
     [Fact]
-    public async Task Who_waits_when_the_server_goes_away_is_told()
+    public async Task A_waiting_candidate_gets_an_error_when_the_server_becomes_unavailable()
     {
         var proxy = NewProxy();
         var (one, two) = (NewStore(), NewStore(Through(proxy)));

@@ -6,14 +6,18 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres.Many;
 
-/// <summary>Whole processes with 500 candidates each, for a user who has the connections of a server with default settings.</summary>
+/// <summary>
+/// Runs two stores with 500 candidates each, as a user with the connection limit of a default server.
+/// </summary>
 [Collection(SharedSessionsPostgres.Name)]
 [FullTier]
 public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper output) : SharedFacts(server)
 {
     private const int Count = 500;
 
-    /// <summary>What a default server has for ordinary users: 100 less those kept for administrators.</summary>
+    /// <summary>
+    /// The connections that a default server allows ordinary users: 100, minus those reserved for administrators.
+    /// </summary>
     private const int Connections = 97;
 
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(3);
@@ -43,7 +47,7 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
     }
 
     [Fact]
-    public async Task Five_hundred_elections_go_from_one_process_to_another_on_few_connections_and_never_have_two_leaders()
+    public async Task Five_hundred_elections_fail_over_with_few_connections_and_without_split_brain()
     {
         var (proxyOfOne, proxyOfTwo, elections) = (NewProxy(), NewProxy(), Elections(Count));
         var begun = Clock.GetTimestamp();
@@ -64,15 +68,15 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
         await UntilAllWaitedFor();
         await ending.CancelAsync();
         var (looks, both) = await looking;
-        output.WriteLine($"looked at both {looks} times");
+        output.WriteLine($"checked for split brain {looks} times");
         Assert.Empty(both);
 
-        // A killed process leads no more, whatever its objects say that live on in this test.
+        // A killed process no longer leads, although its objects stay alive in this test and may report otherwise.
         var killed = Clock.GetTimestamp();
         proxyOfTwo.Refuse();
         await UntilAllLead(one);
         Print("of a killed process", killed);
-        Assert.True(_led.Values.All(at => at < killed + Lease.ToTicksOf(Clock)), "a lease was waited for");
+        Assert.True(_led.Values.All(at => at < killed + Lease.ToTicksOf(Clock)), "The failover waited for a lease to expire.");
         output.WriteLine($"at most {_mostConnections} connections of {Connections}");
         Assert.InRange(_mostConnections, 1, 20);
     }
@@ -96,8 +100,8 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
     }
 
     /// <summary>
-    /// Once false, a term is never believed in again: who leads before and after the other was seen leading, under the
-    /// same term, led at that very instant as well.
+    /// Looks for elections with two leaders. A term that is no longer trusted never becomes trusted again. So if one
+    /// node leads under the same term before and after the other is seen leading, both led at that instant.
     /// </summary>
     private static (long Looks, List<string> Both) Look(Candidate[] one, Candidate[] two, CancellationToken ending)
     {
@@ -123,7 +127,7 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
             _mostConnections = Math.Max(_mostConnections, (int)connections);
             return candidates.All(c => c.IsLeader);
         },
-        "one process leads all");
+        "one process leads all elections");
 
     private Task UntilAllWaitedFor() => Until(
         async () => await CountAsync("""
@@ -133,12 +137,12 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
             SELECT count(*) FROM pg_locks JOIN pg_database d ON d.oid = database
             WHERE locktype = 'advisory' AND NOT granted AND datname = current_database()
             """) == 1,
-        "the other process waits for all, and for the end of one session");
+        "the other process is queued for all leases and waits for one session");
 
     private void Print(string what, long since)
     {
         var times = _led.Values.Select(at => (at - since) * 1000.0 / Clock.TimestampFrequency).Order().ToList();
-        output.WriteLine($"{Count} seats {what} taken over: first after {times[0]:0} ms, median {times[Count / 2]:0} ms, last {times[^1]:0} ms");
+        output.WriteLine($"{Count} leases {what} failed over: first after {times[0]:0} ms, median {times[Count / 2]:0} ms, last {times[^1]:0} ms");
     }
 
     private async Task<long> CountAsync(string sql)
@@ -149,7 +153,7 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
-            // Nobody has waited yet.
+            // The table does not exist until the first candidate creates it.
             return 0;
         }
     }

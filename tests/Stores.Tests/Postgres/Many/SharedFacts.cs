@@ -5,13 +5,19 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Postgres.Many;
 
-/// <summary>What the facts about shared sessions have in common: stores of many elections, and who holds what.</summary>
+/// <summary>
+/// Base class for tests of shared sessions, with helpers for running many elections and inspecting their locks.
+/// </summary>
 public abstract class SharedFacts(PostgresServer server) : PostgresFacts(server)
 {
-    /// <summary>Terms whose session or lease was said to be in doubt, and when.</summary>
+    /// <summary>
+    /// The time at which the store asked each leader to renew immediately, keyed by election and node.
+    /// </summary>
     protected ConcurrentDictionary<string, long> Doubted { get; } = new();
 
-    /// <summary>Stands for the process of a store, as the server sees it, where all connections of the store go through it.</summary>
+    /// <summary>
+    /// Creates a proxy. If all connections of a store go through it, it simulates that store's process to the server.
+    /// </summary>
     internal TcpProxy NewProxy() => Keep(new TcpProxy(Server.Port));
 
     protected string[] Elections(int count) => [.. Enumerable.Range(0, count).Select(n => $"{Election}-{n}")];
@@ -20,16 +26,21 @@ public abstract class SharedFacts(PostgresServer server) : PostgresFacts(server)
         election, new CandidateId(node, Guid.NewGuid().ToString("N")), lease ?? LongLease, priority, null,
         () => Doubted.TryAdd($"{election} {node}", Clock.GetTimestamp()));
 
-    /// <summary>On the pool: the context of a test starts a thread for each of thousands of answers.</summary>
+    /// <summary>
+    /// Acquires the leases on the thread pool, because the test's synchronization context would start a thread for each
+    /// of thousands of continuations.
+    /// </summary>
     protected Task<Grant[]> AcquireAll(IElectionStore store, IEnumerable<string> elections, string node, TimeSpan? lease = null) =>
         Task.Run(() => Task.WhenAll(elections.Select(e => Acquire(store, StandFor(e, node, lease)))));
 
     protected Task UntilRegistered(IReadOnlyCollection<string> elections, int each = 1) => Until(
         async () => await AskAsync<long>("SELECT count(*) FROM election_waiters WHERE election = ANY ($1)", (object)elections.ToArray())
             == elections.Count * each,
-        $"{each} wait for each of {elections.Count} seats");
+        $"each of {elections.Count} leases has {each} waiter(s)");
 
-    /// <summary>Until the end of each session that holds one of these seats is waited for by so many.</summary>
+    /// <summary>
+    /// Waits until each session that holds one of the leases has the given number of sessions waiting for it.
+    /// </summary>
     protected Task UntilWatched(IReadOnlyCollection<string> elections, int watchers = 1) => Until(
         async () => await AskAsync<bool>("""
             WITH held AS (SELECT DISTINCT lock_key FROM election_terms WHERE election = ANY ($1))
@@ -43,7 +54,7 @@ public abstract class SharedFacts(PostgresServer server) : PostgresFacts(server)
         WHERE locktype = 'advisory' AND granted AND objsubid = 1 AND (classid::bigint << 32 | objid::bigint) = ANY ($1)
         """, Keys(elections));
 
-    /// <summary>Renews all at once, and each is answered so.</summary>
+    /// <summary>Renews all leases concurrently and asserts that each renewal has the expected result.</summary>
     protected static async Task AssertAllAsync(RenewAnswer expected, IElectionStore store, IEnumerable<Grant> grants, TimeSpan? lease = null) =>
         Assert.All(await Task.WhenAll(grants.Select(g => Renew(store, g, lease))), answer => Assert.Equal(expected, answer));
 

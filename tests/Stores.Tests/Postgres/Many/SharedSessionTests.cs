@@ -3,12 +3,14 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Postgres.Many;
 
-/// <summary>Sessions that hold the seats of many elections: what they cost, and what the elections share and what not.</summary>
+/// <summary>
+/// Tests sessions that hold the leases of many elections, and that those elections do not affect each other.
+/// </summary>
 [Collection(SharedSessionsPostgres.Name)]
 public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(server)
 {
     [Fact]
-    public async Task One_session_holds_the_seats_of_a_hundred_elections()
+    public async Task One_session_holds_the_leases_of_a_hundred_elections()
     {
         var (store, elections) = (NewStore(), Elections(100));
         var grants = await AcquireAll(store, elections, "node-1");
@@ -17,7 +19,7 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
     }
 
     [Fact]
-    public async Task An_election_that_nobody_renews_runs_out_though_its_session_lives_on_with_another()
+    public async Task An_unrenewed_lease_expires_although_another_election_keeps_its_session_alive()
     {
         var lease = TestLeases.Short;
         var (one, two) = (NewStore(), NewStore());
@@ -29,18 +31,18 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
             Assert.Equal(RenewAnswer.Renewed, await Renew(one, other, lease));
 
         var next = await waiting;
-        Assert.True(next.AnchoredAt >= silent.AnchoredAt + lease.ToTicksOf(Clock), "taken while its leader still trusted in it");
+        Assert.True(next.AnchoredAt >= silent.AnchoredAt + lease.ToTicksOf(Clock), "The lease was acquired within the previous leader's trust window.");
         Assert.True(Doubted.ContainsKey($"{Election} silent"));
         Assert.Equal(RenewAnswer.Lost, await Renew(one, silent, lease));
     }
 
     [Fact]
-    public async Task Locks_never_stack_so_that_one_release_frees_a_seat()
+    public async Task Advisory_locks_do_not_stack_so_a_single_release_frees_the_lease()
     {
         var (one, two) = (NewStore(), NewStore());
         for (var round = 0; round < 5; round++)
         {
-            // Several campaigns of one process for one seat: at the server they are one session.
+            // Several candidates of one process campaign for the same lease, and the server sees them as one session.
             var rivals = Enumerable.Range(0, 4).Select(n => Acquire(one, StandFor(Election, $"node-{n}"))).ToList();
             var first = await Task.WhenAny(rivals);
             for (var left = 3; left > 0; left--)
@@ -59,7 +61,7 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
     }
 
     [Fact]
-    public async Task A_row_that_somebody_keeps_locked_holds_up_its_own_election_only()
+    public async Task A_locked_row_delays_the_acquisition_only_in_its_own_election()
     {
         var store = NewStore();
         var elections = Elections(10);
@@ -69,13 +71,13 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
         var held = Acquire(store, StandFor(elections[0], "node-1"));
         var grants = await AcquireAll(store, elections.Skip(1), "node-1");
         await AssertAllAsync(RenewAnswer.Renewed, store, grants);
-        Assert.False(held.IsCompleted, "it took a term whose row was locked");
+        Assert.False(held.IsCompleted, "The lease was acquired while its row was locked.");
         await transaction.RollbackAsync();
         await held;
     }
 
     [Fact]
-    public async Task A_row_that_somebody_keeps_locked_holds_back_the_release_of_no_other_seat()
+    public async Task A_locked_row_does_not_delay_the_release_of_other_leases()
     {
         var (one, two, elections) = (NewStore(), NewStore(), Elections(10));
         var grants = await AcquireAll(one, elections, "node-1");
@@ -84,7 +86,7 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedFacts(serv
         await using var transaction = await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
         await Task.WhenAll(grants.Select(g => one.ReleaseAsync(g.Term, CancellationToken.None).AsTask()));
         await Task.WhenAll(waiting.Skip(1)).WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(10)));
-        Assert.False(waiting[0].IsCompleted, "it took a term whose row was locked");
+        Assert.False(waiting[0].IsCompleted, "The lease was acquired while its row was locked.");
         await transaction.RollbackAsync();
         await waiting[0];
     }

@@ -5,12 +5,12 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres.Many;
 
-/// <summary>From the end of a process that held many seats to the next terms.</summary>
+/// <summary>Tests the failover and handover from a process that holds many leases.</summary>
 [Collection(SharedSessionsPostgres.Name)]
 public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper output) : SharedFacts(server)
 {
     [Fact]
-    public async Task Seats_of_a_session_that_an_administrator_ends_are_taken_over_at_once()
+    public async Task The_leases_of_a_session_that_an_administrator_terminates_fail_over_immediately()
     {
         var (one, two, elections) = (NewStore(), NewStore(), Elections(50));
         await AcquireAll(one, elections, "node-1");
@@ -25,7 +25,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
-    public async Task Seats_of_a_killed_process_are_taken_over_at_once_by_the_first_in_rank()
+    public async Task The_leases_of_a_killed_process_fail_over_immediately_to_the_highest_ranked_candidate()
     {
         var process = NewProxy();
         var (one, two, three, elections) = (NewStore(Through(process)), NewStore(), NewStore(), Elections(50));
@@ -44,7 +44,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
-    public async Task Seats_of_a_frozen_process_are_taken_over_after_the_lease_and_not_sooner()
+    public async Task The_leases_of_a_frozen_process_fail_over_only_after_the_lease_duration()
     {
         var lease = TestLeases.Short;
         var process = NewProxy();
@@ -54,12 +54,12 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         await UntilRegistered(elections);
         await UntilWatched(elections);
         await AssertAllAsync(RenewAnswer.Renewed, one, grants, lease);
-        // What is renewed by now is the earliest that a leader may count from.
+        // The leaders' trust windows start no earlier than this timestamp, which precedes their last renewal.
         var sent = Clock.GetTimestamp();
         await AssertAllAsync(RenewAnswer.Renewed, one, grants, lease);
         process.BlackHole();
         var taken = await next;
-        Assert.All(taken, t => Assert.True(t.AnchoredAt >= sent + lease.ToTicksOf(Clock), "taken while a leader still trusted in it"));
+        Assert.All(taken, t => Assert.True(t.AnchoredAt >= sent + lease.ToTicksOf(Clock), "The lease was acquired within the previous leader's trust window."));
         Print(sent, taken);
         process.Heal();
         await AssertAllAsync(RenewAnswer.Lost, one, grants, lease);
@@ -67,7 +67,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
-    public async Task Seats_of_more_sessions_than_are_watched_are_looked_at_now_and_then()
+    public async Task Leases_of_holders_beyond_the_watch_limit_are_acquired_by_polling()
     {
         var elections = Elections(10);
         foreach (var election in elections)
@@ -77,7 +77,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         await Until(async () => await AskAsync<long>("""
             SELECT count(*) FROM pg_locks JOIN pg_database d ON d.oid = database
             WHERE locktype = 'advisory' AND NOT granted AND datname = current_database()
-            """) == 8, "eight are watched");
+            """) == 8, "eight holders are watched");
         var before = Clock.GetTimestamp();
         await AskAsync<long>("SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
         Print(before, await next);
@@ -86,7 +86,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_program_that_holds_the_lock_of_a_seat_by_chance_is_named(bool ofOlderVersions)
+    public async Task An_advisory_lock_that_another_application_holds_is_reported(bool ofOlderVersions)
     {
         var key = ofOlderVersions ? SeatKey.OfOlder(Election) : SeatKey.Of(Election, "public");
         var store = NewStore();
@@ -104,7 +104,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
 
     [Fact]
     [FullTier]
-    public async Task Five_thousand_seats_of_a_killed_process_are_taken_over()
+    public async Task Five_thousand_leases_of_a_killed_process_fail_over()
     {
         var proxy = NewProxy();
         var (one, two, elections) = (NewStore(Through(proxy)), NewStore(), Elections(5000));
@@ -124,7 +124,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
-    public async Task A_resign_of_one_election_wakes_the_best_and_touches_no_other()
+    public async Task Resigning_from_one_election_wakes_its_waiter_and_does_not_affect_the_others()
     {
         var (one, two, elections) = (NewStore(), NewStore(), Elections(20));
         var grants = await AcquireAll(one, elections, "node-1");
@@ -147,7 +147,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     private void Print(long before, IReadOnlyCollection<Grant> taken)
     {
         var times = taken.Select(t => Milliseconds(before, t)).Order().ToList();
-        output.WriteLine($"{times.Count} terms taken: first after {times[0]:0.0} ms, median {times[times.Count / 2]:0.0} ms, last {times[^1]:0.0} ms");
+        output.WriteLine($"{times.Count} leases acquired: first after {times[0]:0.0} ms, median {times[times.Count / 2]:0.0} ms, last {times[^1]:0.0} ms");
     }
 
     private static double Milliseconds(long before, Grant grant) =>

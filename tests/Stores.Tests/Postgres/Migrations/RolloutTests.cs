@@ -9,7 +9,10 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Postgres.Migrations;
 
-/// <summary>Deploys builds of an EF Core application as real processes, on the PostgreSQL database that also holds their election.</summary>
+/// <summary>
+/// Deploys builds of an EF Core application as real processes, on the PostgreSQL database that also holds their
+/// election.
+/// </summary>
 public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncDisposable
 {
     private const string Database = "rollout";
@@ -57,9 +60,10 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
         await StopAsync(update);
         await WorksAsync("rollback");
 
-        // One instance of the service for each leader, and no row of one after the first row of the next.
+        // Each leader ran one instance of the service, and no instance wrote a row after its successor's first row.
         Assert.Equal("first update rollback", await QueryAsync("""
-            SELECT string_agg(node, ' ' ORDER BY id) FROM (SELECT *, lag(instance) OVER (ORDER BY id) AS previous FROM work) AS w WHERE instance IS DISTINCT FROM previous
+            SELECT string_agg(node, ' ' ORDER BY id) FROM (SELECT *, lag(instance) OVER (ORDER BY id) AS previous
+                FROM work) AS w WHERE instance IS DISTINCT FROM previous
             """));
         Assert.Equal(2L, await QueryAsync("SELECT count(*) FROM \"__EFMigrationsHistory\""));
         Assert.Equal("done", (await MigrationsAsync()).State);
@@ -99,7 +103,9 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
     private WorkerProcess Start(string build, string node) => _processes.Own(new WorkerProcess(
         new ProcessStartInfo("dotnet", [Deploy(build), "--Build", build, "--Node", node]) { WorkingDirectory = _builds.Path }, [$"ConnectionStrings__shop={ConnectionString}"]));
 
-    /// <summary>Copies the application and gives it another module version ID, as compiling changed code would.</summary>
+    /// <summary>
+    /// Copies the application and gives it another module version ID, as compiling changed code would.
+    /// </summary>
     private string Deploy(string build)
     {
         var original = Command.Built("RolloutApp");

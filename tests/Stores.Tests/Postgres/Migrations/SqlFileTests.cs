@@ -9,7 +9,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres.Migrations;
 
-/// <summary>SQL files on a real server. Each test has a database that does not exist yet.</summary>
+/// <summary>Tests SQL migration files on a real server. Each test uses a database that does not exist yet.</summary>
 public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncDisposable
 {
     private const string Prices = "CREATE TABLE prices (cents int); INSERT INTO prices VALUES (100)";
@@ -23,7 +23,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task A_file_with_its_own_transactions_takes_effect_wholly_and_once()
+    public async Task A_file_with_explicit_transactions_is_applied_atomically_and_only_once()
     {
         const string Raise = "START TRANSACTION; UPDATE prices SET cents = cents + 10; COMMIT; START TRANSACTION; ALTER TABLE prices ADD currency text NOT NULL";
 
