@@ -21,8 +21,8 @@ internal abstract record TakeAnswer
     public sealed record BetterWait(int Count, long Freed) : TakeAnswer;
 
     /// <summary>
-    /// No session holds the lease, but a leader may still trust it for at most <paramref
-    /// name="Left"/>. The server was restarted or promoted, or the candidate does not treat a disconnect as the end of a term.
+    /// No session holds the lease, but a leader may still trust it for at most <paramref name="Left"/>.
+    /// The server was restarted or promoted, or the candidate does not treat a disconnect as the end of a term.
     /// </summary>
     public sealed record Outlast(string Term, TimeSpan Left) : TakeAnswer;
 
