@@ -1,26 +1,29 @@
 namespace AspireElection;
 
-/// <summary>
-/// Called one after the other and in order, never on the election loop: a slow callback delays later callbacks, not
-/// the election. What one throws is logged. They tell what happened; work that needs leadership belongs into jobs or
-/// <see cref="ElectionOptions.WhileLeading"/>.
-/// </summary>
+/// <summary>Callbacks that report changes in an election.</summary>
+/// <remarks>
+/// Callbacks run one at a time, in order, and never on the election loop, so a slow callback delays later callbacks but
+/// not the election. Exceptions are logged. Use callbacks only for notification, and put work that requires leadership
+/// in a job or in <see cref="ElectionOptions.WhileLeading"/>.
+/// </remarks>
 public sealed class ElectionCallbacks
 {
-    /// <summary>This node became leader.</summary>
+    /// <summary>Gets or sets the callback invoked when this node becomes the leader.</summary>
     public Action<Leadership>? BecameLeader { get; set; }
 
-    /// <summary>This node's leadership ended.</summary>
+    /// <summary>Gets or sets the callback invoked when this node's leadership ends.</summary>
     public Action<Leadership, LossReason>? LostLeadership { get; set; }
 
     /// <summary>
-    /// This node follows another that leads: after its own leadership, or after nobody was known to lead. A change from one
-    /// leader to the next without a gap is told by <see cref="NewLeader"/> alone. Never called for an observer.
+    /// Gets or sets the callback invoked when this node starts following another node, either after its own leadership
+    /// or after a period without a known leader. A direct change from one leader to the next invokes only
+    /// <see cref="NewLeader"/>. Never invoked on an observer.
     /// </summary>
     public Action<Leader>? BecameFollower { get; set; }
 
     /// <summary>
-    /// Somebody became leader: another node, or this one. Once for each term, also where this node lost sight of it meanwhile.
+    /// Gets or sets the callback invoked when any node, including this one, becomes the leader. It is invoked once per
+    /// term, even if this node temporarily loses track of the leader.
     /// </summary>
     public Action<Leader>? NewLeader { get; set; }
 }

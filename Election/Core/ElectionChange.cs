@@ -1,7 +1,10 @@
 namespace AspireElection;
 
-/// <summary>Something that happened in an election, as this node saw it.</summary>
-/// <param name="At">When this node saw it, by its wall clock, for people; of a leadership that ended, when it ended.</param>
+/// <summary>An event in an election, as observed by this node.</summary>
+/// <param name="At">
+/// The time, by this node's wall clock, at which the event was observed or, for a lost leadership, at which the
+/// leadership ended. For display only.
+/// </param>
 public abstract record ElectionChange(DateTimeOffset At)
 {
     /// <summary>This node became leader.</summary>
@@ -10,12 +13,14 @@ public abstract record ElectionChange(DateTimeOffset At)
     /// <summary>This node's leadership ended.</summary>
     public sealed record LostLeadership(DateTimeOffset At, Leadership Leadership, LossReason Reason) : ElectionChange(At);
 
-    /// <summary>Somebody became leader: another node, or this one.</summary>
+    /// <summary>A node, possibly this one, became the leader.</summary>
     public sealed record NewLeader(DateTimeOffset At, Leader Leader) : ElectionChange(At);
 
-    /// <summary>After <see cref="Leaderless"/>: nobody became leader, the one before is heard of again, and its term went on.</summary>
+    /// <summary>
+    /// After a <see cref="Leaderless"/> event, the previous leader was observed again and its term continues.
+    /// </summary>
     public sealed record LeaderAgain(DateTimeOffset At, Leader Leader) : ElectionChange(At);
 
-    /// <summary>The seat is free, or its holder is silent.</summary>
+    /// <summary>The lease is free, or its holder is unresponsive.</summary>
     public sealed record Leaderless(DateTimeOffset At) : ElectionChange(At);
 }

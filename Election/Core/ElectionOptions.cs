@@ -1,101 +1,142 @@
 namespace AspireElection;
 
-/// <summary>Settings of one node in one election. All nodes of an election should have the same durations.</summary>
+/// <summary>Options for one node in one election. All nodes of an election should use the same durations.</summary>
 /// <remarks>
-/// Must hold: lease ≥ 100 ms; margin &lt; lease; renew period ≤ (lease − margin) / 2; retry period &lt; lease;
-/// node timeout &gt; lease; none that is set is above 24 h (<see cref="ElectionOptionsValidator.LongestDuration"/>). <see cref="ElectionOptionsValidator"/> reports every problem at once.
+/// The durations must satisfy these rules: lease duration ≥ 100 ms; margin &lt; lease duration; renew period ≤ (lease
+/// duration − margin) / 2; retry period &lt; lease duration; node timeout &gt; lease duration. No duration can be set
+/// to more than 24 hours (<see cref="ElectionOptionsValidator.LongestDuration"/>).
+/// <see cref="ElectionOptionsValidator"/> reports all violations together.
 /// </remarks>
 public sealed class ElectionOptions
 {
     /// <summary>
-    /// The node's name, 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>. Default: the host's name; under Aspire that of the replica, such as
-    /// <c>api-1</c>.
+    /// Gets or sets the name of the node: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. The default is the host
+    /// name or, under Aspire, the replica name, such as <c>api-1</c>.
     /// </summary>
     public string NodeId { get; set; } = DefaultNodeId.Of(Environment.GetEnvironmentVariable);
 
     /// <summary>
-    /// What the host calls this instance of the service, so that pages and commands can find it again; the
-    /// incarnation is this plus a nonce. Same characters as a node's name. Default: in a pod that was told them (<c>POD_NAMESPACE</c>,
-    /// <c>NODE_NAME</c>) its namespace and machine; else none, the nonce alone.
+    /// Gets or sets the hosting environment's name for this service instance, which the election page and commands use
+    /// to locate it. The same characters are allowed as in <see cref="NodeId"/>.
     /// </summary>
+    /// <remarks>
+    /// The node's incarnation is this value plus a nonce. In a pod that has the <c>POD_NAMESPACE</c> and
+    /// <c>NODE_NAME</c> environment variables, the default is built from them. Otherwise the default is null and the
+    /// incarnation is only the nonce.
+    /// </remarks>
     public string? InstanceId { get; set; } = DefaultNodeId.PlaceOf(Environment.GetEnvironmentVariable);
 
-    /// <summary>Higher is preferred. Only a strictly higher priority preempts a leader. Default 0.</summary>
+    /// <summary>
+    /// Gets or sets the node's priority. Higher values are preferred, and only a strictly higher priority preempts a
+    /// leader. The default is 0.
+    /// </summary>
     public int Priority { get; set; }
 
-    /// <summary>How long a silent leader keeps the seat, 100 ms to 24 h. Default 10 s.</summary>
+    /// <summary>
+    /// Gets or sets how long an unresponsive leader keeps the lease, from 100 ms to 24 hours. The default is 10
+    /// seconds.
+    /// </summary>
     public TimeSpan LeaseDuration { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often the leader renews, above 0 and at most half of lease minus margin. Default: a third of the lease.</summary>
+    /// <summary>
+    /// Gets or sets how often the leader renews its lease. Must be greater than zero and at most
+    /// (<see cref="LeaseDuration"/> − <see cref="Margin"/>) / 2. The default is one third of the lease duration.
+    /// </summary>
     public TimeSpan? RenewPeriod { get; set; }
 
     /// <summary>
-    /// How much earlier than its lease the leader stops believing, from 0 to below the lease. It covers clocks of different rates: a tenth of the
-    /// lease covers a ratio below 1.1, a third covers ± 20 %. Default: a tenth of the lease.
+    /// Gets or sets how long before its lease expires a leader steps down if it cannot renew. Must be zero or more and
+    /// less than <see cref="LeaseDuration"/>. The default is one tenth of the lease duration.
     /// </summary>
+    /// <remarks>
+    /// The margin compensates for clocks that run at different rates. One tenth of the lease duration covers a rate
+    /// ratio below 1.1, and one third covers ±20%.
+    /// </remarks>
     public TimeSpan? Margin { get; set; }
 
     /// <summary>
-    /// How often a follower looks at the store where it cannot be told, and the first back-off when the store is away.
-    /// Above 0 and below the lease. Default: a fifth of the lease, at most 2 s.
+    /// Gets or sets how often a follower polls the store when notifications are unavailable, and the initial backoff
+    /// after a store error. Must be greater than zero and less than <see cref="LeaseDuration"/>. The default is one
+    /// fifth of the lease duration, up to 2 seconds.
     /// </summary>
     public TimeSpan? RetryPeriod { get; set; }
 
-    /// <summary>How long work may drain after its leader was told to resign, 0 to 24 h; renewals go on meanwhile. Default 4 s.</summary>
+    /// <summary>
+    /// Gets or sets how long running work has to finish after the leader starts resigning, from zero to 24 hours. The
+    /// leader keeps renewing its lease during this time. The default is 4 seconds.
+    /// </summary>
     public TimeSpan DrainLimit { get; set; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>When a silent member is taken off the list; more than the lease, at most 24 h where it is set. Default: three leases.</summary>
+    /// <summary>
+    /// Gets or sets how long after its last heartbeat a node is removed from the member list. Must be greater than
+    /// <see cref="LeaseDuration"/> and, if set, at most 24 hours. The default is three times the lease duration.
+    /// </summary>
     public TimeSpan? NodeTimeout { get; set; }
 
-    /// <summary>Watches and never stands. Default false.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether the node only observes the election and never campaigns. The default is
+    /// false.
+    /// </summary>
     public bool Observer { get; set; }
 
-    /// <summary>The node's own absolute URL, asked when it is needed (it may be known only after the start). Default none.</summary>
+    /// <summary>
+    /// Gets or sets a function that returns the node's absolute URL. It is called on demand, because the URL may not be
+    /// known until the host has started. By default it returns null.
+    /// </summary>
     public Func<string?> Address { get; set; } = NoAddress;
 
-    /// <summary>Where nobody has said one.</summary>
+    /// <summary>The default for <see cref="Address"/>.</summary>
     internal static Func<string?> NoAddress { get; } = static () => null;
 
     /// <summary>
-    /// Where this node announces that it leads and that it still does, and where it hears and acknowledges other nodes of
-    /// its process. Shared by the nodes of one process that shall hear each other. Default: one of the candidate's own,
-    /// to which others may listen (<see cref="Candidate.Announcements"/>).
+    /// Gets or sets the channel on which this node announces its leadership and acknowledges the announcements of other
+    /// nodes in the process. Share one instance among the nodes that should receive each other's announcements. By
+    /// default each candidate has its own, exposed as <see cref="Candidate.Announcements"/>.
     /// </summary>
     public Announcements? Announcements { get; set; }
 
-    /// <summary>What to call on changes.</summary>
+    /// <summary>Gets the callbacks that are invoked when leadership changes.</summary>
     public ElectionCallbacks Callbacks => CallbacksIfAny ??= new ElectionCallbacks();
 
-    /// <summary>Null while nobody has asked for them.</summary>
+    /// <summary>Null until <see cref="Callbacks"/> is first accessed.</summary>
     internal ElectionCallbacks? CallbacksIfAny { get; private set; }
 
     /// <summary>
-    /// Work that runs while this node leads, each started anew for each leadership. It should end when
-    /// <see cref="Leadership.Resigning"/> fires; the seat is released only when all of it has ended, or at the drain
-    /// limit. It must have ended when <see cref="Leadership.Lost"/> fires: another node may lead then.
+    /// Gets the delegates that run while this node is the leader. Each is started again for every term.
     /// </summary>
+    /// <remarks>
+    /// A delegate should return when <see cref="Leadership.Resigning"/> is canceled. The lease is released only after
+    /// all delegates have returned or <see cref="DrainLimit"/> has elapsed. The work must have stopped by the time
+    /// <see cref="Leadership.Lost"/> is canceled, because another node may then be the leader.
+    /// </remarks>
     public IList<Func<Leadership, Task>> WhileLeading => WorkIfAny ??= [];
 
-    /// <summary>Null while nobody has asked for it.</summary>
+    /// <summary>Null until <see cref="WhileLeading"/> is first accessed.</summary>
     internal List<Func<Leadership, Task>>? WorkIfAny { get; private set; }
 
     /// <summary>
-    /// Whether a leader whose process has ended is replaced at once where a follower can see that: on the same Linux machine, under the same user and
-    /// outside separate containers. Else its lease decides, as everywhere. What such a leader had begun elsewhere and does not fence, as an HTTP call
-    /// or a child process, may then still go on while the next one works. The same on every node. Default true.
+    /// Gets or sets a value indicating whether a leader is replaced as soon as a follower detects that its process has
+    /// exited, instead of after its lease expires. Set the same value on every node. The default is true.
     /// </summary>
+    /// <remarks>
+    /// A follower can detect the exit only on the same Linux machine, under the same user and not across containers.
+    /// Unfenced external work that the old leader started, such as an HTTP call or a child process, may still be
+    /// running when the next leader starts.
+    /// </remarks>
     public bool ReplacesDeadAtOnce { get; set; } = true;
 
     /// <summary>
-    /// On Redis, whether a leader is replaced as soon as its connection closes. Other stores ignore it, and
-    /// <see cref="FailoverOnDisconnect"/>, which explains the trade-off, overrides it. Default false.
+    /// Gets or sets a value indicating whether, on Redis, a leader is replaced as soon as its connection closes. Other
+    /// stores ignore it, and <see cref="FailoverOnDisconnect"/>, which explains the trade-off, overrides it. The
+    /// default is false.
     /// </summary>
     public bool ReplacesDisconnectedAtOnce { get; set; }
 
     /// <summary>
-    /// Whether a leader is replaced as soon as the server sees its connection close, instead of after its lease expires.
-    /// The default, null, means true on PostgreSQL and <see cref="ReplacesDisconnectedAtOnce"/> on Redis. Other stores
-    /// always wait for the lease. Set the same value on every node.
+    /// Gets or sets a value indicating whether a leader is replaced as soon as the server sees its connection close,
+    /// instead of after its lease expires. The default, null, means true on PostgreSQL and
+    /// <see cref="ReplacesDisconnectedAtOnce"/> on Redis. Other stores always wait for the lease to expire. Set the
+    /// same value on every node.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -104,24 +145,31 @@ public sealed class ElectionOptions
     /// also costs a connection and a thread per led election, and ten requests per second from the next candidate.
     /// </para>
     /// <para>
-    /// With false, no connection fault can cause two leaders. On PostgreSQL, a crashed leader is then replaced after one
-    /// lease duration, and a frozen or cut-off one after at most two. A planned handover is immediate either way.
+    /// With false, no connection fault can cause two leaders. On PostgreSQL, a crashed leader is then replaced after
+    /// one lease duration, and a frozen or cut-off one after at most two. A planned handover is immediate either way.
     /// </para>
     /// </remarks>
     public bool? FailoverOnDisconnect { get; set; }
 
     /// <summary>
-    /// Whether metrics tell elections apart (<c>election.name</c>). Without it all elections of a node in a store share one
-    /// time series each: counters and histograms add up, <c>election.is_leader</c> is how many it leads, <c>election.members</c>
-    /// the sum, <c>election.term</c> the highest, <c>election.lease.remaining</c> the least. For processes with thousands of
-    /// elections; spans and logs keep the name, and so do the counters of what was lost or refused. Default true.
+    /// Gets or sets a value indicating whether metrics carry the <c>election.name</c> attribute. Set it to false in a
+    /// process with thousands of elections to limit cardinality. The default is true.
     /// </summary>
+    /// <remarks>
+    /// If false, all elections of a node in one store share one time series per metric. Counters, histograms and
+    /// <c>election.members</c> are summed, <c>election.is_leader</c> is the number of elections that the node leads,
+    /// <c>election.term</c> is the maximum and <c>election.lease.remaining</c> is the minimum. Spans, logs and the
+    /// counters of dropped notifications and refused writes keep the name.
+    /// </remarks>
     public bool ElectionAttributes { get; set; } = true;
 
     /// <summary>
-    /// Whether a host that was given this election goes once through two terms of another one, in memory, while its nodes wait in
-    /// line: code that runs for the first time is compiled first, which would keep the first successor waiting. It takes a
-    /// fraction of a second of one core, once in a host, and nothing reports it. Default true.
+    /// Gets or sets a value indicating whether the host warms up the failover code, so that JIT compilation does not
+    /// delay the first failover. The default is true.
     /// </summary>
+    /// <remarks>
+    /// The warm-up runs two terms of a separate in-memory election while the host's nodes wait in the queue. It runs
+    /// once per host, takes a fraction of a second on one core and emits no logs or telemetry.
+    /// </remarks>
     public bool Rehearses { get; set; } = true;
 }

@@ -5,24 +5,29 @@ using Microsoft.Extensions.Options;
 
 namespace AspireElection;
 
-/// <summary>A setting that cannot be, in words for people.</summary>
-/// <param name="Setting">The property of <see cref="ElectionOptions"/>, or <c>Election</c> for the election's name.</param>
-/// <param name="Value">What was found.</param>
-/// <param name="Allowed">What is allowed.</param>
+/// <summary>Describes an invalid option, for display.</summary>
+/// <param name="Setting">
+/// The name of the <see cref="ElectionOptions"/> property, or <c>Election</c> for the name of the election.
+/// </param>
+/// <param name="Value">The invalid value.</param>
+/// <param name="Allowed">A description of the allowed values.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ElectionOptionsProblem(string Setting, string Value, string Allowed);
 
-/// <summary>Looks at each option and at the relations between them, and reports all problems at once.</summary>
+/// <summary>Validates each option and the relationships between options, and reports all problems together.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ElectionOptionsValidator : IValidateOptions<ElectionOptions>
 {
-    /// <summary>What a name may be, in words for people.</summary>
+    /// <summary>Describes the valid names in error messages.</summary>
     internal const string Names = "1 to 128 characters of A-Z a-z 0-9 . _ -";
 
-    /// <summary>The shortest lease.</summary>
+    /// <summary>Gets the minimum lease duration, 100 ms.</summary>
     public static TimeSpan ShortestLease { get; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The longest of all durations. A longer one is a mistake, and its multiples would not fit into a clock.</summary>
+    /// <summary>
+    /// Gets the maximum for any duration, 24 hours. A longer value is assumed to be an error, and its multiples could
+    /// overflow a timestamp.
+    /// </summary>
     public static TimeSpan LongestDuration { get; } = TimeSpan.FromHours(24);
 
     /// <inheritdoc/>
@@ -34,7 +39,9 @@ public sealed partial class ElectionOptionsValidator : IValidateOptions<Election
             : ValidateOptionsResult.Fail(problems.Select(p => $"election '{name}': {p.Setting} is {p.Value}; allowed: {p.Allowed}"));
     }
 
-    /// <summary>All problems of <paramref name="options"/> for an election called <paramref name="election"/>.</summary>
+    /// <summary>
+    /// Returns all problems with <paramref name="options"/> for the election named <paramref name="election"/>.
+    /// </summary>
     public static IReadOnlyList<ElectionOptionsProblem> Problems(string election, ElectionOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -46,7 +53,8 @@ public sealed partial class ElectionOptionsValidator : IValidateOptions<Election
         var beyond = Durations(options).Where(d => d.Value > LongestDuration || d.Value < -LongestDuration).ToList();
         foreach (var (setting, value) in beyond)
             Check(false, setting, Text(value!.Value), "at most 24h, and not below 0");
-        // What is worked out from such a duration, and how others relate to it, is no further problem, and no number.
+        // Skip the remaining checks: values derived from an out-of-range duration could overflow and would only repeat
+        // the problem.
         if (beyond.Count > 0)
             return problems;
 
@@ -70,10 +78,10 @@ public sealed partial class ElectionOptionsValidator : IValidateOptions<Election
         }
     }
 
-    /// <summary>Whether <paramref name="name"/> can name a node or an election.</summary>
+    /// <summary>Returns whether <paramref name="name"/> is a valid node or election name.</summary>
     public static bool IsName(string? name) => name is not null && NamePattern().IsMatch(name);
 
-    /// <summary>As they were given; null where the default is worked out.</summary>
+    /// <summary>Returns the durations as configured, with null for those that use a computed default.</summary>
     private static (string Setting, TimeSpan? Value)[] Durations(ElectionOptions options) =>
     [
         (nameof(options.LeaseDuration), options.LeaseDuration), (nameof(options.Margin), options.Margin),

@@ -1,17 +1,24 @@
 namespace AspireElection;
 
-/// <summary>An election as one node sees it at one moment; made from memory, without asking the store.</summary>
-/// <param name="Election">The election's name.</param>
+/// <summary>
+/// The state of an election as one node sees it at one moment. It is built from memory, without querying the store.
+/// </summary>
+/// <param name="Election">The name of the election.</param>
 /// <param name="Store">The kind of store.</param>
-/// <param name="Id">This node.</param>
-/// <param name="Role">What this node is.</param>
-/// <param name="Term">The fencing token of the leadership seen now, 0 before the first; its own where it leads.</param>
-/// <param name="IsLeader">Whether this node leads, worked out for this snapshot.</param>
-/// <param name="Leader">Who leads, null when nobody is known to.</param>
-/// <param name="LeaseRemaining">What is left of the leader's lease as far as this node knows.</param>
-/// <param name="Priority">This node's priority.</param>
-/// <param name="Transitions">How many leaders this node has seen so far.</param>
-/// <param name="Members">All members as of the last heartbeat; in role and term, this node and who leads are as they are in this snapshot, and nobody else leads.</param>
+/// <param name="Id">The identity of this node.</param>
+/// <param name="Role">The role of this node.</param>
+/// <param name="Term">
+/// The fencing token of the latest observed term, which is this node's own if it leads, or 0 before the first term.
+/// </param>
+/// <param name="IsLeader">Whether this node was the leader when the snapshot was taken.</param>
+/// <param name="Leader">The current leader, or null if none is known.</param>
+/// <param name="LeaseRemaining">The time until the leader's lease expires, as far as this node knows.</param>
+/// <param name="Priority">The priority of this node.</param>
+/// <param name="Transitions">The number of leaders that this node has observed so far.</param>
+/// <param name="Members">
+/// The members as of the last heartbeat. The roles and terms of this node and of the leader are updated to match the
+/// snapshot, and no other member is shown as the leader.
+/// </param>
 public sealed record ElectionSnapshot(
     string Election,
     string Store,
@@ -25,6 +32,8 @@ public sealed record ElectionSnapshot(
     int Transitions,
     IReadOnlyList<Member> Members)
 {
-    /// <summary>How long the last heartbeat that the store answered took, there and back; null before the first.</summary>
+    /// <summary>
+    /// Gets the round-trip time of the last successful heartbeat to the store, or null before the first one.
+    /// </summary>
     public TimeSpan? StoreRoundTrip { get; init; }
 }

@@ -2,26 +2,34 @@ using System.ComponentModel;
 
 namespace AspireElection;
 
-/// <summary>The rule by which every store numbers its terms.</summary>
+/// <summary>Generates the fencing tokens by which every store numbers its terms.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FencingToken
 {
     /// <summary>
-    /// The largest token: numbers below 2^53 survive every double on their way (Lua in Redis, JSON in a browser).
+    /// The largest token. Integers below 2^53 are exact as doubles, which Lua in Redis and JSON in a browser use.
     /// </summary>
     public const long Max = (1L << 53) - 1;
 
-    /// <summary>A clock that says more (the year 2100) is wrong; one such token would leave too few above it for ever.</summary>
+    /// <summary>
+    /// The year 2100 in microseconds. A later clock value is wrong, and using it once would permanently leave too few
+    /// tokens.
+    /// </summary>
     private const long LatestClock = 4_102_444_800_000_000;
 
     /// <summary>
-    /// The next token: above the stored one, above the highest that the candidate has seen, and not below the
-    /// server's time in microseconds, so that tokens go on growing over a store that lost its data.
+    /// Computes the next token. It is greater than both the stored token and the highest token that the candidate has
+    /// seen, and at least the server's time in microseconds, so tokens keep increasing even if the store loses its
+    /// data.
     /// </summary>
-    /// <param name="stored">The store's last token, 0 when it knows none.</param>
-    /// <param name="seen">The highest token that the candidate has seen, 0 when none.</param>
-    /// <param name="microseconds">The time of the store's server, in µs since 1970; ignored after the year 2100.</param>
-    /// <returns>At least 1, where none of the three is below 0. That it is at most <see cref="Max"/> is not looked at.</returns>
+    /// <param name="stored">The last token in the store, or 0 if there is none.</param>
+    /// <param name="seen">The highest token that the candidate has seen, or 0 if there is none.</param>
+    /// <param name="microseconds">
+    /// The store server's time in microseconds since 1970. Ignored if it is after the year 2100.
+    /// </param>
+    /// <returns>
+    /// The next token, which is at least 1 if no argument is negative. It is not checked against <see cref="Max"/>.
+    /// </returns>
     public static long Next(long stored, long seen, long microseconds) =>
         Math.Max(Math.Max(stored, seen) + 1, microseconds > LatestClock ? 0 : microseconds);
 

@@ -2,23 +2,33 @@ using AspireElection.Stores;
 
 namespace AspireElection;
 
-/// <summary>Who holds the seat.</summary>
-/// <param name="NodeId">The leader's node; for a foreign leader the value that it left.</param>
-/// <param name="Incarnation">The leader's incarnation; empty for a foreign leader.</param>
-/// <param name="Address">The leader's own absolute URL, or null.</param>
-/// <param name="Term">The fencing token of its term.</param>
-/// <param name="Since">When the term was granted, by the store's clock; for people, never for decisions.</param>
+/// <summary>Describes the node that holds the lease.</summary>
+/// <param name="NodeId">
+/// The leader's node ID. If another application wrote the lease, this is the value that it stored.
+/// </param>
+/// <param name="Incarnation">
+/// The leader's incarnation, or an empty string if another application wrote the lease.
+/// </param>
+/// <param name="Address">The leader's absolute URL, or null.</param>
+/// <param name="Term">The fencing token of the leader's term.</param>
+/// <param name="Since">When the term was granted, by the store's clock. For display only.</param>
 public sealed record Leader(string NodeId, string Incarnation, string? Address, long Term, DateTimeOffset Since)
 {
-    /// <summary>The leader's node; for a foreign leader the value that it left, as one line.</summary>
+    /// <summary>
+    /// Gets the leader's node ID. If another application wrote the lease, this is the value that it stored, reduced to
+    /// one line.
+    /// </summary>
     public string NodeId { get; init; } = ForeignText.Line(NodeId);
 
-    /// <summary>The leader's own absolute URL, or null.</summary>
+    /// <summary>Gets the leader's absolute URL, or null if it has none.</summary>
     public string? Address { get; init; } = ForeignText.Line(Address);
 
-    /// <summary>Whether it is this very life of a node.</summary>
+    /// <summary>Returns whether this leader is the given incarnation of a node.</summary>
     internal bool IsOf(CandidateId id) => NodeId == id.NodeId && Incarnation == id.Incarnation;
 
-    /// <summary>Whether both are of one term. Over a store that lost its data and has no clock of its own, one number may be given to two.</summary>
+    /// <summary>
+    /// Returns whether both describe the same term. The token alone is not enough, because a store without a clock can
+    /// reuse it after losing its data.
+    /// </summary>
     internal bool IsSameTerm(Leader? other) => other is not null && Term == other.Term && NodeId == other.NodeId && Incarnation == other.Incarnation;
 }

@@ -4,7 +4,8 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// What a leader holds: its term with the fencing token, and how long it may trust in it. Disposing resigns.
+/// Represents this node's leadership for one term: its fencing token, its trust window and the tokens that signal its
+/// end. Dispose it to resign.
 /// </summary>
 public sealed class Leadership : IAsyncDisposable, IDeadline
 {
@@ -36,59 +37,73 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         _node = node;
     }
 
-    /// <summary>The term that this leadership is.</summary>
+    /// <summary>Gets the term of this leadership.</summary>
     public Term Term { get; }
 
-    /// <summary>The fencing token; pass it along with every write that must not come from a past leader.</summary>
+    /// <summary>
+    /// Gets the fencing token. Pass it with every write that must be refused if it comes from a former leader.
+    /// </summary>
     public long Token => Term.Token;
 
-    /// <summary>When this node became leader, by its wall clock; for people.</summary>
+    /// <summary>Gets the time at which this node became the leader, by its wall clock. For display only.</summary>
     public DateTimeOffset Since { get; }
 
-    /// <summary>How long the election was without a leader before, as far as this node could see; null when it could not.</summary>
+    /// <summary>
+    /// Gets how long the election had no leader before this term, as observed by this node, or null if it is unknown.
+    /// </summary>
     public TimeSpan? LeaderlessBefore { get; internal init; }
 
-    /// <summary>
-    /// Whether this node still leads: worked out now, from one read of a clock that goes on in a suspend, without
-    /// allocation. Once false it stays false.
-    /// </summary>
+    /// <summary>Gets a value indicating whether this node is still the leader. Once false, it stays false.</summary>
+    /// <remarks>
+    /// Each call reads a clock that keeps running while the machine is suspended. It does not allocate.
+    /// </remarks>
     public bool IsTrusted => _window.IsOpen;
 
-    /// <summary>How long trust lasts if no renewal is confirmed any more; zero when it is over.</summary>
+    /// <summary>
+    /// Gets how long this node remains the leader if no further renewal is confirmed, or zero if the leadership has
+    /// ended.
+    /// </summary>
     public TimeSpan TrustLeft => _window.Until is var until && until == long.MinValue ? TimeSpan.Zero : _clock.Until(until);
 
     /// <summary>
-    /// Fires when work should come to its end: on a resign, while the leadership still holds and is renewed, or with
-    /// <see cref="Lost"/> at the latest.
+    /// Gets a token that is canceled when the leader's work should stop. On a resignation, it is canceled while the
+    /// lease is still held and renewed. It is always canceled no later than <see cref="Lost"/>.
     /// </summary>
     public CancellationToken Resigning => _resigning.Token;
 
-    /// <summary>Fires when the leadership is over and another node may lead. It fires last, after state and telemetry.</summary>
+    /// <summary>
+    /// Gets a token that is canceled when the leadership has ended and another node may be the leader. The candidate's
+    /// state and telemetry are updated first.
+    /// </summary>
     public CancellationToken Lost => _lost.Token;
 
     /// <summary>
-    /// When it ended, by the wall clock of this node, for people: not when that was noticed, which of a process that stood still is later.
-    /// Null while it holds, and until its end is told.
+    /// Gets the time at which the leadership ended, by this node's wall clock, or null until the end has been
+    /// processed. If the process was paused, this is the actual end rather than the later time at which it was
+    /// detected. For display only.
     /// </summary>
     public DateTimeOffset? EndedAt => Volatile.Read(ref _endedAt) is > 0 and var ticks ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
 
-    /// <summary>Why it ended; null while it holds.</summary>
+    /// <summary>Gets the reason why the leadership ended, or null if it has not ended.</summary>
     public LossReason? EndedBecause => Volatile.Read(ref _lossReason) is >= 0 and var reason ? (LossReason)reason : null;
 
-    /// <summary>Resigns: tells the work to stop, waits for it within the drain limit, then gives the seat to a successor.</summary>
+    /// <summary>
+    /// Resigns: cancels <see cref="Resigning"/>, waits up to <see cref="ElectionOptions.DrainLimit"/> for the work to
+    /// finish, and then releases the lease.
+    /// </summary>
     public ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
-        // Whoever disposes what it did not get from a campaign lets go of nothing.
+        // A caller that did not get this instance from a campaign has no hold to release.
         if (Interlocked.Decrement(ref _holders) < 0)
             Interlocked.Increment(ref _holders);
         return new ValueTask(_node.ResignAsync(this));
     }
 
-    /// <summary>Whether somebody who was given it by a campaign has not disposed it yet.</summary>
+    /// <summary>Whether a caller that got this instance from a campaign has not disposed it yet.</summary>
     internal bool IsHeld => Volatile.Read(ref _holders) > 0;
 
-    /// <summary>Gives it to somebody whose work ends with <see cref="DisposeAsync"/>.</summary>
+    /// <summary>Registers a caller whose work lasts until it calls <see cref="DisposeAsync"/>.</summary>
     internal Leadership Hold()
     {
         Interlocked.Increment(ref _holders);
@@ -97,12 +112,13 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
 
     internal bool Extend(long trustedUntil) => _window.Extend(trustedUntil);
 
-    /// <summary>Ends when the end of this leadership was told to everybody.</summary>
+    /// <summary>Completes after all listeners have been notified that this leadership ended.</summary>
     internal Task Told => _told.Task;
 
     /// <summary>
-    /// When it has to be ended, as a timestamp; <see cref="long.MinValue"/> once it was. Whoever asked first whether it is
-    /// trusted saw the end of trust and told nobody, so a closed window alone does not mean that it was ended.
+    /// The timestamp at which <see cref="End"/> must be called, or <see cref="long.MinValue"/> once it has been.
+    /// Reading <see cref="IsTrusted"/> can close the trust window without notifying anyone, so a closed window does not
+    /// imply that the leadership was ended.
     /// </summary>
     internal long EndDueAt => EndedBecause is null ? Math.Max(_window.Until, 0) : long.MinValue;
 
@@ -110,19 +126,23 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
 
     void IDeadline.EndOnTime() => End(LossReason.Expired);
 
-    /// <summary>For how long this node leads.</summary>
+    /// <summary>The time since this node became the leader.</summary>
     internal TimeSpan Age => _clock.GetElapsedTime(StartedAt);
 
-    /// <summary>When this node began to lead, as a timestamp.</summary>
+    /// <summary>The timestamp at which this node became the leader.</summary>
     internal long StartedAt { get; init; }
 
-    /// <summary>When trust in it ended, as a timestamp; not before it has.</summary>
+    /// <summary>The timestamp at which the trust window closed. Valid only after it has closed.</summary>
     internal long EndedAtTimestamp => _window.EndedAt!.Value;
 
-    /// <summary>What this node knew of the previous term. Empty if it has no leader work to record the history.</summary>
+    /// <summary>
+    /// What this node knew of the previous term. Empty if it has no leader work to record the history.
+    /// </summary>
     internal Succession Succession { get; init; } = Succession.None;
 
-    /// <summary>Why the work was told to stop; null while it was not. The end may come for another reason.</summary>
+    /// <summary>
+    /// Why the work was signaled to stop, or null if it was not. The leadership may still end for a different reason.
+    /// </summary>
     internal LossReason? ToldToStopBecause => Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;
 
     internal void TellToStop(LossReason reason)
@@ -131,10 +151,11 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
             _resigning.Cancel(_threads);
     }
 
-    /// <summary>Ends the leadership once; the first reason stays.</summary>
+    /// <summary>Ends the leadership. Only the first call has an effect and returns true.</summary>
     internal bool End(LossReason reason)
     {
-        // The reason first: a deadline that finds the window closed without one would end it as expired.
+        // Set the reason first, because a deadline that finds the window closed without a reason would record it as
+        // expired.
         var first = Interlocked.CompareExchange(ref _lossReason, (int)reason, -1) == -1;
         _window.Close();
         if (!first)
@@ -147,7 +168,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         }
         finally
         {
-            // Also when a logger or a listener of the user's threw: the work must hear that it is over.
+            // The work must be canceled even if the application's logger or a listener threw.
             TellToStop(reason);
             _lost.Cancel(_threads);
             _told.Set();

@@ -1,18 +1,20 @@
 namespace AspireElection;
 
-/// <summary>Why a leadership ended.</summary>
+/// <summary>Specifies why a leadership ended.</summary>
 public enum LossReason
 {
-    /// <summary>It was given back by the leader: it resigned, or disposed what it held.</summary>
+    /// <summary>The leader resigned or disposed its <see cref="Leadership"/>.</summary>
     Resigned,
 
-    /// <summary>No renewal was confirmed before the end of trust.</summary>
+    /// <summary>No renewal was confirmed before the trust window ended.</summary>
     Expired,
 
-    /// <summary>The store answered that the term does not hold the seat any more, or the connection with which it ends has closed.</summary>
+    /// <summary>
+    /// The store reported that the term no longer holds the lease, or the connection that held the lease closed.
+    /// </summary>
     Lost,
 
-    /// <summary>It was handed over to a candidate of strictly higher priority.</summary>
+    /// <summary>The leader handed over to a candidate with a strictly higher priority.</summary>
     Preempted,
 
     /// <summary>The candidate was stopped.</summary>

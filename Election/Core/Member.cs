@@ -2,15 +2,19 @@ using AspireElection.Stores;
 
 namespace AspireElection;
 
-/// <summary>A node that takes part in an election.</summary>
-/// <param name="Election">The election's name.</param>
-/// <param name="Id">Who it is.</param>
-/// <param name="Role">What it last said that it is.</param>
-/// <param name="Priority">Higher is preferred as leader.</param>
-/// <param name="Address">Its own absolute URL, or null.</param>
-/// <param name="Term">The term that it last saw, 0 before the first.</param>
-/// <param name="Joined">When it joined, by the store's clock. Stores set it; what a caller passes is ignored.</param>
-/// <param name="LastHeartbeat">When it was last heard, by the store's clock. Stores set it as well.</param>
+/// <summary>Describes a node that participates in an election.</summary>
+/// <param name="Election">The name of the election.</param>
+/// <param name="Id">The identity of the node.</param>
+/// <param name="Role">The role that the node last reported.</param>
+/// <param name="Priority">The node's priority. A higher value is preferred as leader.</param>
+/// <param name="Address">The node's absolute URL, or null.</param>
+/// <param name="Term">The latest term that the node has observed, or 0 if none.</param>
+/// <param name="Joined">
+/// When the node joined, by the store's clock. The store sets it and ignores the caller's value.
+/// </param>
+/// <param name="LastHeartbeat">
+/// When the node last sent a heartbeat, by the store's clock. The store sets it and ignores the caller's value.
+/// </param>
 public sealed record Member(
     string Election,
     CandidateId Id,
@@ -21,6 +25,6 @@ public sealed record Member(
     DateTimeOffset Joined = default,
     DateTimeOffset LastHeartbeat = default)
 {
-    /// <summary>Its own absolute URL, or null.</summary>
+    /// <summary>Gets the node's absolute URL, or null if it has none.</summary>
     public string? Address { get; init; } = ForeignText.Line(Address);
 }

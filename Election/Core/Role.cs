@@ -1,20 +1,20 @@
 namespace AspireElection;
 
-/// <summary>What a node is in an election.</summary>
+/// <summary>Specifies the role of a node in an election.</summary>
 public enum Role
 {
-    /// <summary>Not started, or stopped.</summary>
+    /// <summary>The node has not started, or has stopped.</summary>
     Stopped,
 
-    /// <summary>Another node leads.</summary>
+    /// <summary>Another node is the leader.</summary>
     Follower,
 
-    /// <summary>Stands for a seat that nobody is known to hold.</summary>
+    /// <summary>The node is campaigning and knows of no leader.</summary>
     Candidate,
 
-    /// <summary>Leads.</summary>
+    /// <summary>The node is the leader.</summary>
     Leader,
 
-    /// <summary>Watches and never stands.</summary>
+    /// <summary>The node observes the election and never campaigns.</summary>
     Observer,
 }

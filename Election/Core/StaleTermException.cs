@@ -1,13 +1,16 @@
 namespace AspireElection;
 
-/// <summary>A write under a term was refused, because a newer term has written. The writer must stop.</summary>
+/// <summary>
+/// The exception that is thrown when a fenced write is refused because a newer term has already written. The writer is
+/// no longer the leader and must stop.
+/// </summary>
 public sealed class StaleTermException : InvalidOperationException
 {
-    /// <summary>A write under <paramref name="term"/> was refused.</summary>
+    /// <summary>Initializes a new instance for a write by <paramref name="term"/> that was refused.</summary>
     public StaleTermException(Term term)
-        : base($"A write of {term.Candidate} under term {term.Token} of election '{term.Election}' was refused: a newer term has written.") =>
+        : base($"A write by {term.Candidate} under term {term.Token} of election '{term.Election}' was refused: a newer term has written.") =>
         Term = term;
 
-    /// <summary>The term that is over.</summary>
+    /// <summary>Gets the stale term.</summary>
     public Term Term { get; }
 }

@@ -1,29 +1,32 @@
 namespace AspireElection;
 
 /// <summary>
-/// A store could not be used. The message is one line for people: which server (never its password), what was found,
-/// what to do.
+/// The exception that is thrown when a store is unreachable, refuses a request or is misconfigured. The message is a
+/// single line that names the server (never its password), the problem and the remedy.
 /// </summary>
 public sealed class StoreUnavailableException : Exception
 {
-    /// <summary>The store could not be used.</summary>
+    /// <summary>Initializes a new instance with a message and an optional cause.</summary>
     public StoreUnavailableException(string message, Exception? innerException = null)
         : base(message, innerException)
     {
     }
 
     /// <summary>
-    /// Whether the server grants no lease as short as the candidacy's: trying again is of no use before one of both is changed.
-    /// Default false; only etcd says so.
+    /// Gets a value indicating whether the lease duration is below the server's minimum, so that retrying cannot
+    /// succeed until one of them is changed. The default is false. Only the etcd store sets it.
     /// </summary>
     public bool LeaseIsTooShort { get; init; }
 
     /// <summary>
-    /// Whether the server persistently denies this node a permission that an election needs, so that retrying cannot
-    /// succeed until it is granted. Default false. Only the Kubernetes store sets it, after 5 seconds of denials.
+    /// Gets a value indicating whether the server persistently denies a permission that the election needs, so that
+    /// retrying cannot succeed until it is granted. The default is false. Only the Kubernetes store sets it, after 5
+    /// seconds of denials.
     /// </summary>
     public bool RightIsMissing { get; init; }
 
-    /// <summary>Whether the server responds, but cannot host leases safely. Other requests to it may still succeed.</summary>
+    /// <summary>
+    /// Whether the server responds, but cannot host leases safely. Other requests to it may still succeed.
+    /// </summary>
     internal bool IsUnsuitable { get; init; }
 }

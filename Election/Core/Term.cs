@@ -1,10 +1,12 @@
 namespace AspireElection;
 
 /// <summary>
-/// One leadership, named exactly: renewing, releasing and fenced writing take a term, never a node alone, so that
-/// an old term can touch nothing of a newer one, not even of the same node.
+/// Identifies one period of leadership. Renewals, releases and fenced writes take a term rather than a node, so an old
+/// term can never affect a newer one, even on the same node.
 /// </summary>
-/// <param name="Election">The election's name.</param>
-/// <param name="Candidate">Whose term it is.</param>
-/// <param name="Token">The fencing token: unique in its election, growing from term to term, below 2^53.</param>
+/// <param name="Election">The name of the election.</param>
+/// <param name="Candidate">The candidate that holds the term.</param>
+/// <param name="Token">
+/// The fencing token. It is unique within the election, increases with every term and is less than 2^53.
+/// </param>
 public sealed record Term(string Election, CandidateId Candidate, long Token);

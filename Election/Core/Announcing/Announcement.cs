@@ -2,7 +2,9 @@ using System.ComponentModel;
 
 namespace AspireElection;
 
-/// <summary>What the leader of a process tells everybody in it: that it leads, and again and again that it still does.</summary>
+/// <summary>
+/// A message from the leader to the listeners in its process, announcing that it became the leader or that it still is.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class Announcement
 {
@@ -12,13 +14,13 @@ public abstract class Announcement
         Leader = leader;
     }
 
-    /// <summary>The election's name.</summary>
+    /// <summary>Gets the name of the election.</summary>
     public string Election { get; }
 
-    /// <summary>Who speaks.</summary>
+    /// <summary>Gets the leader that sent the announcement.</summary>
     public Leader Leader { get; }
 
-    /// <summary>It leads, under a term that is new.</summary>
+    /// <summary>Announces that a node became the leader with a new term.</summary>
     public sealed class Leads : Announcement
     {
         internal Leads(string election, Leader leader)
@@ -27,7 +29,7 @@ public abstract class Announcement
         }
     }
 
-    /// <summary>It still leads: its store has confirmed the term once more.</summary>
+    /// <summary>Announces that the node is still the leader because the store confirmed a renewal.</summary>
     public sealed class Heartbeat : Announcement
     {
         private int _acknowledged;
@@ -36,13 +38,16 @@ public abstract class Announcement
         internal Heartbeat(string election, Leader leader, long number)
             : base(election, leader) => Number = number;
 
-        /// <summary>Counted from 1 in each term.</summary>
+        /// <summary>Gets the sequence number of the heartbeat, which starts at 1 in each term.</summary>
         public long Number { get; }
 
-        /// <summary>How many subscribers were there to be told; 0 while they are being told.</summary>
+        /// <summary>
+        /// Gets the number of subscribers that were notified. The value is 0 while the heartbeat is still being
+        /// published.
+        /// </summary>
         public int Told => Volatile.Read(ref _told);
 
-        /// <summary>How many subscribers have acknowledged it so far.</summary>
+        /// <summary>Gets the number of subscribers that have acknowledged the heartbeat so far.</summary>
         public int Acknowledged => Volatile.Read(ref _acknowledged);
 
         internal void WasTold(int subscribers) => Volatile.Write(ref _told, subscribers);

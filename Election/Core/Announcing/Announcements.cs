@@ -4,14 +4,15 @@ using AspireElection.Telemetry;
 namespace AspireElection;
 
 /// <summary>
-/// The fan-out of one election within a process: the leader says here that it leads and, with each confirmed renewal,
-/// that it still does; everybody else of the process listens, and followers acknowledge. Nodes share it by
-/// <see cref="ElectionOptions.Announcements"/>, whichever store elects. Safe for use by several threads.
+/// Broadcasts the leader's announcements for one election within a process. The leader announces each new term and each
+/// confirmed renewal, and followers acknowledge the heartbeats. Nodes share an instance through
+/// <see cref="ElectionOptions.Announcements"/>, regardless of the store. This type is thread-safe.
 /// </summary>
 /// <remarks>
-/// Announcements are news, not proof: whoever must not act beside another leader asks <see cref="Leadership.IsTrusted"/>
-/// or fences its writes. The leader never waits for a subscriber; what a heartbeat costs it grows with their number
-/// (microseconds for a few, some 5 ms for 10,000), after its trust was stretched.
+/// An announcement is a notification, not proof of leadership. Code that must not overlap with another leader should
+/// check <see cref="Leadership.IsTrusted"/> or fence its writes. The leader never waits for a subscriber. It publishes
+/// a heartbeat after extending its trust window, at a cost that grows with the number of subscribers: microseconds for
+/// a few, and about 5 ms for 10,000.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Announcements
@@ -20,10 +21,13 @@ public sealed class Announcements
     private Announcement.Heartbeat? _lastHeartbeat;
     private Leader? _leader;
 
-    /// <summary>A fan-out to which nobody listens yet.</summary>
-    /// <param name="election">The election's name.</param>
-    /// <param name="capacity">How many announcements wait for one subscriber before it loses the oldest; at least 1, default 64.</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="capacity"/> is below 1.</exception>
+    /// <summary>Initializes a new instance that has no listeners.</summary>
+    /// <param name="election">The name of the election.</param>
+    /// <param name="capacity">
+    /// The number of announcements buffered per subscriber before the oldest is dropped. Must be at least 1. The
+    /// default is 64.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="capacity"/> is less than 1.</exception>
     public Announcements(string election, int capacity = 64)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
@@ -31,23 +35,28 @@ public sealed class Announcements
         _fanOut = new FanOut<Announcement>(capacity, () => ElectionTelemetry.AnnouncementDropped(election));
     }
 
-    /// <summary>The election's name.</summary>
+    /// <summary>Gets the name of the election.</summary>
     public string Election { get; }
 
-    /// <summary>The leader of this process; null when none of its nodes is known to lead.</summary>
+    /// <summary>Gets the leader if it is a node in this process; otherwise, null.</summary>
     public Leader? Leader => Volatile.Read(ref _leader);
 
-    /// <summary>The last heartbeat, with the number of those who have acknowledged it; null before the first.</summary>
+    /// <summary>
+    /// Gets the latest heartbeat, including its acknowledgment count, or null before the first heartbeat.
+    /// </summary>
     public Announcement.Heartbeat? LastHeartbeat => Volatile.Read(ref _lastHeartbeat);
 
-    /// <summary>How many listen now.</summary>
+    /// <summary>Gets the current number of listeners.</summary>
     public int Listeners => _fanOut.Subscribers;
 
-    /// <summary>Begins to listen, at any time; where a node of this process leads, that is the first that is heard.</summary>
+    /// <summary>
+    /// Creates a listener. If a node in this process is already the leader, the listener first receives an
+    /// <see cref="Announcement.Leads"/> for it.
+    /// </summary>
     public Listener Listen()
     {
         var subscription = _fanOut.Subscribe();
-        // After joining, so that a leader that comes meanwhile is heard twice rather than not at all.
+        // Read the leader after subscribing, so that a concurrent new leader is announced twice rather than missed.
         if (Leader is { } leader)
             subscription.Tell(new Announcement.Leads(Election, leader));
         return new Listener(subscription);
@@ -61,7 +70,7 @@ public sealed class Announcements
 
     internal void Beat(Leader leader)
     {
-        // The last beat of a term that is over may come late: the present one's count goes on.
+        // A late heartbeat from a previous term must not reset the current term's sequence.
         if (Leader is { } present && present.Term != leader.Term)
             return;
         var number = LastHeartbeat is { } last && last.Leader.Term == leader.Term ? last.Number + 1 : 1;
@@ -70,7 +79,7 @@ public sealed class Announcements
         heartbeat.WasTold(_fanOut.Publish(heartbeat));
     }
 
-    /// <summary>The term is over; whoever joins now is not told of it.</summary>
+    /// <summary>Clears the leader when its term ends, so that new listeners are not notified of it.</summary>
     internal void End(long term)
     {
         if (Leader is { } leader && leader.Term == term)

@@ -1,22 +1,22 @@
 namespace AspireElection;
 
 /// <summary>
-/// One news to many subscribers, who come and go at any time. Each has a bounded queue of its own: a slow one loses
-/// its oldest news, which is counted, and never holds up whoever publishes. Without subscribers it is next to nothing.
+/// Broadcasts items to subscribers, which can join and leave at any time. Each subscriber has its own bounded queue, so
+/// a slow one loses its oldest items and never blocks the publisher. An instance without subscribers costs almost
+/// nothing.
 /// </summary>
-/// <param name="capacity">How many news wait for one subscriber.</param>
-/// <param name="dropped">Called for each news that a slow subscriber lost.</param>
+/// <param name="capacity">The number of items buffered per subscriber.</param>
+/// <param name="dropped">Called for each item that is dropped because a subscriber is too slow.</param>
 internal sealed class FanOut<T>(int capacity, Action? dropped = null)
 {
-    // Replaced as a whole when somebody joins or leaves, so that publishing needs no lock.
+    // The array is copy-on-write, so publishing needs no lock.
     private Subscription<T>[] _subscribers = [];
     private volatile bool _completed;
     private Exception? _end;
 
-    /// <summary>How many are subscribed now.</summary>
     public int Subscribers => Volatile.Read(ref _subscribers).Length;
 
-    /// <summary>Gives the news to everybody who is subscribed now, and answers how many those are.</summary>
+    /// <summary>Sends an item to all current subscribers and returns their number.</summary>
     public int Publish(T news)
     {
         var subscribers = Volatile.Read(ref _subscribers);
@@ -27,7 +27,7 @@ internal sealed class FanOut<T>(int capacity, Action? dropped = null)
 
     public Subscription<T> Subscribe() => Join(new Subscription<T>(this, capacity));
 
-    /// <summary>Subscribes; the first news is <paramref name="first"/>.</summary>
+    /// <summary>Creates a subscription whose first item is <paramref name="first"/>.</summary>
     public Subscription<T> Subscribe(T first)
     {
         var subscription = new Subscription<T>(this, capacity);
@@ -35,12 +35,12 @@ internal sealed class FanOut<T>(int capacity, Action? dropped = null)
         return Join(subscription);
     }
 
-    /// <summary>Ends every subscription after what is in its queue, with an error if one is given.</summary>
+    /// <summary>Completes every subscription after its buffered items, optionally with an error.</summary>
     public void Complete(Exception? end = null)
     {
         _end = end;
         _completed = true;
-        // Who joins either finds that it is complete, or is found here.
+        // The barrier ensures that a concurrent subscriber either sees the completed flag or is in the array below.
         Interlocked.MemoryBarrier();
         foreach (var subscriber in Volatile.Read(ref _subscribers))
             subscriber.End(end);
@@ -48,13 +48,13 @@ internal sealed class FanOut<T>(int capacity, Action? dropped = null)
 
     public void Leave(Subscription<T> subscription) => Replace(all => [.. all.Where(s => s != subscription)]);
 
-    /// <summary>A slow subscriber lost its oldest news.</summary>
+    /// <summary>Reports that a slow subscriber's oldest item was dropped.</summary>
     public void Dropped() => dropped?.Invoke();
 
     private Subscription<T> Join(Subscription<T> subscription)
     {
         Replace(all => [.. all, subscription]);
-        // Looked at after joining: who joins while the last ones are told must not wait for news that never come.
+        // Check after joining, so that a subscriber that races with Complete does not wait forever.
         if (_completed)
             subscription.End(_end);
         return subscription;

@@ -5,8 +5,9 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// One who listens to what the leader of its process announces. Who reads too slowly loses the oldest, which
-/// <see cref="Lost"/> counts. Disposing it leaves, at any time. To be read by one reader at a time.
+/// Receives the announcements of the leader in this process. If it is read too slowly, the oldest announcements are
+/// dropped and counted in <see cref="Lost"/>. Dispose it at any time to unsubscribe. Only one reader at a time is
+/// supported.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Listener : IDisposable
@@ -17,11 +18,17 @@ public sealed class Listener : IDisposable
 
     internal Listener(Subscription<Announcement> announcements) => _announcements = announcements;
 
-    /// <summary>How many announcements this listener has lost so far, because it was slow.</summary>
+    /// <summary>Gets the number of announcements that were dropped because this listener was too slow.</summary>
     public long Lost => _announcements.Lost;
 
-    /// <summary>The announcements in order, until this listener is disposed; never one of an older term after a newer one.</summary>
-    /// <param name="cancellationToken">Ends the reading with an <see cref="OperationCanceledException"/>; the listener stays.</param>
+    /// <summary>
+    /// Reads announcements in order until the listener is disposed. An announcement of an older term is never returned
+    /// after one of a newer term.
+    /// </summary>
+    /// <param name="cancellationToken">
+    /// A token that stops the enumeration with an <see cref="OperationCanceledException"/>. The listener stays
+    /// subscribed.
+    /// </param>
     public IAsyncEnumerable<Announcement> ReadAsync(CancellationToken cancellationToken = default) =>
         CallerContext.Leave(ReadAnnouncementsAsync(cancellationToken));
 
@@ -37,7 +44,10 @@ public sealed class Listener : IDisposable
         }
     }
 
-    /// <summary>Tells the leader that its heartbeat was heard; twice counts once, and one before the last that was acknowledged not at all.</summary>
+    /// <summary>
+    /// Acknowledges a heartbeat to the leader. Has no effect if this listener has already acknowledged the same
+    /// heartbeat or a newer one.
+    /// </summary>
     public void Acknowledge(Announcement.Heartbeat heartbeat)
     {
         ArgumentNullException.ThrowIfNull(heartbeat);

@@ -1,15 +1,17 @@
 namespace AspireElection;
 
-/// <summary>A follower's ear for a leader of its own process: acknowledges heartbeats, and knows when they have stopped.</summary>
-/// <param name="announcements">Where the leader speaks.</param>
-/// <param name="self">Who listens.</param>
-/// <param name="patience">For how long a leader may be silent: after that it does not believe in its term any more.</param>
-/// <param name="clock">The clock of trust.</param>
+/// <summary>
+/// Acknowledges the heartbeats of a leader in the same process on behalf of a follower, and detects when they stop.
+/// </summary>
+/// <param name="announcements">The announcements to listen to.</param>
+/// <param name="self">The follower.</param>
+/// <param name="patience">The time without a heartbeat after which the leader must have stepped down.</param>
+/// <param name="clock">The clock that measures the trust window.</param>
 internal sealed class LocalLeaderMonitor(Announcements announcements, CandidateId self, TimeSpan patience, TimeProvider clock)
 {
     private Heard? _heard;
 
-    /// <summary>Whether the heartbeats of this very leader were heard and have stopped.</summary>
+    /// <summary>Returns whether announcements from this leader's term were received and have since stopped.</summary>
     public bool Misses(Leader leader) =>
         Volatile.Read(ref _heard) is { } heard && heard.Term == leader.Term && clock.GetElapsedTime(heard.At) > patience;
 
@@ -23,7 +25,7 @@ internal sealed class LocalLeaderMonitor(Announcements announcements, CandidateI
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // It leaves.
+            // The node is stopping.
         }
     }
 

@@ -3,12 +3,12 @@ using System.Threading.Tasks.Sources;
 namespace AspireElection;
 
 /// <summary>
-/// News that wait for one reader, at most so many: the oldest are lost. It needs no memory for more than one before they
-/// come, and waiting allocates nothing: a process with ten thousand elections has ten thousand of these.
+/// A bounded single-reader queue that drops its oldest item when full. A process may have ten thousand elections, each
+/// with such a queue, so the first item is stored inline and waiting does not allocate.
 /// </summary>
 internal sealed class NewsQueue<T>(int capacity) : IValueTaskSource<bool>
 {
-    // The reader goes on elsewhere: who publishes must not run it.
+    // Continuations run asynchronously so that the publisher never runs the reader's code.
     private ManualResetValueTaskSourceCore<bool> _waiting = new() { RunContinuationsAsynchronously = true };
     private CancellationTokenRegistration _cancelling;
     private T _oldest = default!;
@@ -18,7 +18,7 @@ internal sealed class NewsQueue<T>(int capacity) : IValueTaskSource<bool>
     private bool _waits;
     private bool _ended;
 
-    /// <summary>Adds the newest; false when the oldest was lost for it.</summary>
+    /// <summary>Adds an item. Returns false if the oldest item was dropped to make room.</summary>
     public bool Add(T news)
     {
         bool loses, waited;
@@ -36,13 +36,14 @@ internal sealed class NewsQueue<T>(int capacity) : IValueTaskSource<bool>
             (waited, _waits) = (_waits, false);
         }
 
-        // Not under the lock: a context of the user's may run the reader on the spot.
+        // Complete the wait outside the lock, because an application's synchronization context may run the reader
+        // inline.
         if (waited)
             _waiting.SetResult(true);
         return !loses;
     }
 
-    /// <summary>Nothing comes after what is here already; the reader is given the error then, if there is one.</summary>
+    /// <summary>Completes the queue. The reader receives the buffered items and then the error, if any.</summary>
     public void End(Exception? error)
     {
         lock (this)
@@ -70,7 +71,7 @@ internal sealed class NewsQueue<T>(int capacity) : IValueTaskSource<bool>
         }
     }
 
-    /// <summary>Waits until there is something to read; false at the end.</summary>
+    /// <summary>Waits until an item is available. Returns false if the queue is complete and empty.</summary>
     public ValueTask<bool> WaitAsync(CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested)
@@ -82,7 +83,7 @@ internal sealed class NewsQueue<T>(int capacity) : IValueTaskSource<bool>
             if (_ended)
                 return _end is null ? new ValueTask<bool>(false) : ValueTask.FromException<bool>(_end);
             if (_waits)
-                throw new InvalidOperationException("Two read one subscription; each reader needs its own.");
+                throw new InvalidOperationException("A subscription supports only one reader at a time. Create a separate subscription for each reader.");
             _waiting.Reset();
             _waits = true;
             var version = _waiting.Version;
@@ -94,7 +95,7 @@ internal sealed class NewsQueue<T>(int capacity) : IValueTaskSource<bool>
 
     bool IValueTaskSource<bool>.GetResult(short token)
     {
-        // Also waits for a cancellation that is just being told: it would end the next wait instead.
+        // Dispose also waits for a running cancellation callback, which would otherwise cancel the next wait.
         _cancelling.Dispose();
         return _waiting.GetResult(token);
     }

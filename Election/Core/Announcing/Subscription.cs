@@ -5,10 +5,11 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// A subscriber's own bounded queue of news. Who reads too slowly loses the oldest, which <see cref="Lost"/> counts;
-/// whoever publishes never waits. Disposing it leaves, at any time. To be read by one reader at a time.
+/// A subscriber's bounded queue of notifications. The publisher never waits: if the queue is read too slowly, the
+/// oldest items are dropped and counted in <see cref="Lost"/>. Dispose it at any time to unsubscribe. Only one reader
+/// at a time is supported.
 /// </summary>
-/// <typeparam name="T">The news.</typeparam>
+/// <typeparam name="T">The type of the notifications.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Subscription<T> : IDisposable
 {
@@ -22,14 +23,17 @@ public sealed class Subscription<T> : IDisposable
         _queue = new NewsQueue<T>(capacity);
     }
 
-    /// <summary>How many news this subscriber has lost so far, because it was slow.</summary>
+    /// <summary>Gets the number of notifications that were dropped because this subscriber was too slow.</summary>
     public long Lost => Interlocked.Read(ref _lost);
 
     /// <summary>
-    /// Reads the news in order, until it ends or this subscription is disposed; throws what ended it where something
-    /// broke.
+    /// Reads notifications in order until the publisher completes or the subscription is disposed. If the publisher
+    /// failed, the enumeration throws its exception.
     /// </summary>
-    /// <param name="cancellationToken">Ends the reading with an <see cref="OperationCanceledException"/>; the subscription stays.</param>
+    /// <param name="cancellationToken">
+    /// A token that stops the enumeration with an <see cref="OperationCanceledException"/>. The subscription stays
+    /// active.
+    /// </param>
     public IAsyncEnumerable<T> ReadAsync(CancellationToken cancellationToken = default) =>
         CallerContext.Leave(ReadQueueAsync(cancellationToken));
 
@@ -46,7 +50,7 @@ public sealed class Subscription<T> : IDisposable
     public void Dispose()
     {
         _from.Leave(this);
-        // A reader that waits in another thread would otherwise wait for ever.
+        // Release a reader on another thread, which would otherwise wait forever.
         _queue.End(null);
     }
 

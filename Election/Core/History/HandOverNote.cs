@@ -5,33 +5,41 @@ using AspireElection.Stores;
 namespace AspireElection.History;
 
 /// <summary>
-/// What a leader that ends its term in an orderly way leaves for its successor: a sighting tells only that the seat
-/// was given back, not why.
+/// A ledger entry in which an outgoing leader records why its term ends. The successor needs it because the store shows
+/// only that the lease was released.
 /// </summary>
 /// <param name="Term">The term that ends.</param>
-/// <param name="Node">Who led in it.</param>
-/// <param name="Reason">Why it ends, in the words of <see cref="Transition.Reason"/>.</param>
-/// <param name="At">When its work was told to stop, by its leader's wall clock; for people.</param>
-/// <param name="DrainMs">How long the work then took, in milliseconds; null while that is not known.</param>
+/// <param name="Node">The leader of that term.</param>
+/// <param name="Reason">Why the term ends, as a <see cref="Transition.Reason"/> value.</param>
+/// <param name="At">When the leader's work was signaled to stop, by its wall clock. For display only.</param>
+/// <param name="DrainMs">How long the work took to stop, in milliseconds, or null if not yet known.</param>
 internal sealed record HandOverNote(long Term, string Node, string Reason, DateTimeOffset At, double? DrainMs = null)
 {
-    /// <summary>Where what is said at the signal stands in the ledger; each leader's takes the place of the one before.</summary>
+    /// <summary>
+    /// The ledger key of the note written when draining starts. Each leader overwrites the previous note.
+    /// </summary>
     public const string Key = ILedger.HandOverKey;
 
-    /// <summary>What is said at the end: beside the first, because both may be on their way at once and arrive in any order.</summary>
+    /// <summary>
+    /// The ledger key of the note written when the term ends. It is separate from <see cref="Key"/> because both writes
+    /// may be in flight and arrive in either order.
+    /// </summary>
     public const string EndKey = Key + "/end";
 
-    /// <summary>The newest that anybody has left, and of one term the one that knows more.</summary>
+    /// <summary>Returns the note of the latest term, preferring the one that includes the drain time.</summary>
     public static HandOverNote? Newest(IReadOnlyDictionary<string, string> written) =>
         ((string[])[Key, EndKey]).Where(written.ContainsKey).Select(k => FromJson(written[k])).OfType<HandOverNote>()
         .OrderBy(f => f.Term).ThenBy(f => f.DrainMs is not null).LastOrDefault();
 
-    public string ToJson() => JsonSerializer.Serialize(this, HandOverNoteJson.Default.HandOverNote);
+    public string ToJson() => JsonSerializer.Serialize(this, HandoverNoteJson.Default.Note);
 
-    /// <summary>Null for what is none: a damaged one costs a reason, not the history.</summary>
-    public static HandOverNote? FromJson(string json) => ForeignJson.Parse(json, HandOverNoteJson.Default.HandOverNote);
+    /// <summary>
+    /// Parses a note, or returns null if it is invalid, so that a corrupt note loses only the reason and not the
+    /// history entry.
+    /// </summary>
+    public static HandOverNote? FromJson(string json) => ForeignJson.Parse(json, HandoverNoteJson.Default.Note);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-[JsonSerializable(typeof(HandOverNote))]
-internal sealed partial class HandOverNoteJson : JsonSerializerContext;
+[JsonSerializable(typeof(HandOverNote), TypeInfoPropertyName = "Note")]
+internal sealed partial class HandoverNoteJson : JsonSerializerContext;

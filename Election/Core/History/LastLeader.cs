@@ -2,10 +2,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.History;
 
-/// <summary>The last leader that was at work, and since when it is not any more, as far as one node can tell.</summary>
+/// <summary>Tracks the last leader that this node observed and estimates when it stopped working.</summary>
 /// <remarks>
-/// A leader trusts in its term for at most the lease less the margin after its last confirmed renewal. So whatever happened to it or to the
-/// store, nobody has been at work since then. It may have ceased earlier, which only itself can tell, or who saw it end.
+/// A leader's trust window ends at most the lease duration minus the margin after its last confirmed renewal, so it
+/// cannot have worked past that point, whatever happened to it or to the store. It may have stopped earlier, but only
+/// the leader itself or a node that saw its process exit can know that.
 /// </remarks>
 internal sealed class LastLeader(ElectionContext with)
 {
@@ -16,17 +17,20 @@ internal sealed class LastLeader(ElectionContext with)
     private bool _released;
     private bool _sawEnd;
 
-    /// <summary>It was seen to hold the seat; a silent one may keep that until <paramref name="endsAt"/>.</summary>
+    /// <summary>
+    /// Records that a leader holds the lease, which expires at <paramref name="endsAt"/> unless it is renewed.
+    /// </summary>
     public void Holds(Leader leader, long endsAt)
     {
-        // A store that comes back shows the seat as it was: a lease that nobody has stretched is no sign of its leader.
+        // A recovered store returns the lease unchanged, so only a new or extended lease proves that the leader is
+        // alive.
         var isNews = !leader.IsSameTerm(_leader) || endsAt - Margin > _trustEndsAt + Rounding;
         (_leader, _heardAt, _trustEndsAt, _endedAt, _released, _sawEnd) = (leader, isNews ? Clock.GetTimestamp() : _heardAt, endsAt - Margin, null, false, false);
     }
 
     /// <summary>
-    /// The connection to the store broke. Where renewals are not told, the leader had the seat until now all the same, and so has renewed it within a
-    /// renew period.
+    /// Records that the store connection failed. On a store that does not report renewals, the leader held the lease
+    /// until now and must therefore have renewed it within the last renew period.
     /// </summary>
     public void WasThere()
     {
@@ -34,19 +38,22 @@ internal sealed class LastLeader(ElectionContext with)
             _trustEndsAt = Math.Max(_trustEndsAt, Clock.After(with.Times.Trust - with.Times.RenewPeriod));
     }
 
-    /// <summary>Its term ended at that moment: this node led in it, or saw its process end.</summary>
+    /// <summary>
+    /// Records the exact end of a term, which is known if this node was its leader or saw the leader's process exit.
+    /// </summary>
     public void Ended(long term, long at)
     {
         if (_leader?.Term == term && !_sawEnd)
             (_endedAt, _sawEnd) = (at, true);
     }
 
-    /// <summary>The seat was seen free.</summary>
+    /// <summary>Records that the lease was observed to be free.</summary>
     public void Left(bool released)
     {
         var now = Clock.GetTimestamp();
         _released |= released;
-        // A store that was away tells late, and of what was given back when nobody trusted in it any more.
+        // After a store outage the observation is late, and the lease may have been released after its trust window
+        // ended.
         var isNews = with.Health.FailedAt < _heardAt;
         if (now < _trustEndsAt || (isNews && released))
             _endedAt ??= now;
@@ -54,17 +61,20 @@ internal sealed class LastLeader(ElectionContext with)
             _trustEndsAt = Math.Max(_trustEndsAt, now - Margin);
     }
 
-    /// <summary>What there is to say of it to whoever follows it.</summary>
-    /// <param name="grantedAt">When the seat was granted.</param>
-    /// <param name="givenBack">What the grant says of the term before; null where it says nothing.</param>
+    /// <summary>Describes the end of the previous term for the new leader.</summary>
+    /// <param name="grantedAt">The timestamp at which the new lease was granted.</param>
+    /// <param name="givenBack">
+    /// Whether the previous term was released according to the grant, or null if unknown.
+    /// </param>
     public Succession Before(long grantedAt, bool? givenBack)
     {
         if (_leader is null)
             return new Succession { Released = givenBack ?? _released };
-        // News of a renewal that came late makes a lease seem longer than it was. Who renews never comes so near to its end.
+        // A delayed renewal notification makes a lease appear longer than it was. A leader that is still renewing never
+        // gets this close to the end of its trust window, so treat the lease as expired.
         if (givenBack is null && !_released && with.Health.FailedAt < _heardAt && grantedAt < _trustEndsAt && _trustEndsAt - grantedAt < NearTheEnd)
             _trustEndsAt = Math.Max(_heardAt, grantedAt - Margin);
-        // A store gives a seat away early only where it knows that its holder has left it, or has been silent for too long.
+        // A store grants a lease early only if it knows that the holder released it or was unresponsive for too long.
         var endedAt = _endedAt ?? (grantedAt < _trustEndsAt ? grantedAt : null);
         var wasCut = !_sawEnd && !(givenBack ?? (_released || _endedAt is null));
         return new Succession
@@ -79,7 +89,7 @@ internal sealed class LastLeader(ElectionContext with)
 
     private TimeProvider Clock => with.Clock;
 
-    /// <summary>By which the end of one lease may differ each time that it is told, and more.</summary>
+    /// <summary>An upper bound on how much the reported expiry of one lease varies between observations.</summary>
     private long Rounding => TimeSpan.FromMilliseconds(50).ToTicksOf(Clock);
 
     private long NearTheEnd => ((with.Times.Trust - with.Times.RenewPeriod) / 2).ToTicksOf(Clock);

@@ -1,37 +1,50 @@
 namespace AspireElection.History;
 
-/// <summary>What a node had seen of the seat when it was granted it, by its own clock alone.</summary>
+/// <summary>
+/// What a new leader had observed about the previous term when it acquired the lease, measured only by its own clock.
+/// </summary>
 internal sealed record Succession
 {
     public static Succession None { get; } = new();
 
-    /// <summary>Who was last seen to lead; null when this node has seen nobody.</summary>
+    /// <summary>The last observed leader, or null if this node has not observed one.</summary>
     public Leader? Previous { get; init; }
 
-    /// <summary>True when the store showed that the last term was given back.</summary>
+    /// <summary>Whether the store reported that the previous lease was released.</summary>
     public bool Released { get; init; }
 
-    /// <summary>True when the store showed that it was not.</summary>
+    /// <summary>Whether the store reported that the previous lease ended without being released.</summary>
     public bool CutOff { get; init; }
 
-    /// <summary>How it was seen to end before its lease, as its transition tells it: <c>died</c>, <c>disconnected</c>; else null.</summary>
+    /// <summary>
+    /// The transition reason if the previous term was seen to end early (<c>died</c> or <c>disconnected</c>);
+    /// otherwise, null.
+    /// </summary>
     public string? Ended { get; init; }
 
-    /// <summary>By how much longer it may have been: from the last sign of the one before to the end of its trust. Null where it was seen to end.</summary>
+    /// <summary>
+    /// How much longer than <see cref="Leaderless"/> the gap may have been: the time from the previous leader's last
+    /// sign of life to the end of its trust window. Null if the end of its term was observed.
+    /// </summary>
     public TimeSpan? Silence { get; init; }
 
-    /// <summary>For how long nobody has been at work; null where nobody was seen to lead, nor the seat free.</summary>
+    /// <summary>
+    /// How long there was no working leader, or null if neither a leader nor a free lease was observed.
+    /// </summary>
     public TimeSpan? Leaderless { get; init; }
 
-    /// <summary>Whether it may have been longer: the one before fell silent, and could trust in its term until then.</summary>
+    /// <summary>
+    /// Whether <see cref="Leaderless"/> is only a lower bound, because the previous leader became unresponsive and may
+    /// have stopped before its trust window ended.
+    /// </summary>
     public bool IsLeast { get; init; }
 
     /// <inheritdoc cref="Grant.SinceSessionEnded"/>
     public TimeSpan SinceSessionEnded { get; init; }
 
-    /// <summary>From the request that the store confirmed to now.</summary>
+    /// <summary>The time from sending the request that the store granted until leadership started.</summary>
     public TimeSpan Granted { get; init; }
 
-    /// <summary>When this node began to lead, as a timestamp.</summary>
+    /// <summary>The timestamp at which this node became the leader.</summary>
     public long LeadsAt { get; init; }
 }

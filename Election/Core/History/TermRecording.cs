@@ -4,7 +4,9 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.History;
 
-/// <summary>The history of one term: its beginning as its leader measured it, and the note that it leaves.</summary>
+/// <summary>
+/// Records the history of one term: the transition that started it and the handover note for its successor.
+/// </summary>
 internal sealed class TermRecording(
     Leadership held, ILedger ledger, LeadershipTimes times, TimeProvider clock, SemaphoreSlim turns, ILogger logger)
 {
@@ -19,12 +21,15 @@ internal sealed class TermRecording(
 
     public void JobsBegin() => _jobs.TrySetResult(clock.GetElapsedTime(held.Succession.LeadsAt));
 
-    /// <summary>Begins; <paramref name="awaitsJobs"/> says whether a first job is to be waited for.</summary>
+    /// <summary>
+    /// Starts recording. If <paramref name="awaitsJobs"/> is true, the transition includes the time until the first job
+    /// starts.
+    /// </summary>
     public void Start(bool awaitsJobs, ElectionThreads threads)
     {
         held.Resigning.UnsafeRegister(_ => Told(threads), null);
         held.Lost.UnsafeRegister(_ => Ended(threads), null);
-        // What runs for the first time is compiled first, and the note is written in a hurry.
+        // Serialize a note now so that JIT compilation does not delay the real one during a handover.
         _ = NoteFor(LossReason.Resigned, null).ToJson();
         _ = threads.Start(() => RecordAsync(awaitsJobs));
     }
@@ -41,18 +46,18 @@ internal sealed class TermRecording(
             if (!awaitsJobs)
                 return;
             var firstJob = await _jobs.Task;
-            // What the leader before has left may have come while the jobs were begun.
+            // The previous leader's note may have arrived while the jobs were starting.
             if (facts.Seen.Previous is { } previous && (facts.HandOverNote?.Term != previous.Term || facts.HandOverNote.DrainMs is null))
                 facts = facts with { HandOverNote = await ReadNoteAsync() };
             await AppendAsync(facts with { FirstJob = firstJob });
         }
         catch (StaleTermException)
         {
-            // A newer term writes: this one is over, and its successor tells what it saw of it.
+            // A newer term has written, so this term is over. Its successor records what it observed.
         }
         catch (OperationCanceledException) when (held.Lost.IsCancellationRequested)
         {
-            // The term was over before its first job, or before the store answered.
+            // The term ended before its first job started or before the store responded.
         }
         catch (Exception exception)
         {
@@ -62,7 +67,8 @@ internal sealed class TermRecording(
 
     private void LogFailover(Transition transition)
     {
-        // A session's end does not show whether its leader crashed or had been frozen, so the time counts from that end.
+        // The end of a session does not show whether the leader crashed or had been frozen, so the gap is measured from
+        // the end of the session.
         var (ending, gap) = held.Succession.SinceSessionEnded is { Ticks: > 0 } since
             ? ("lost its database session", FormattableString.Invariant($"{since.TotalSeconds:0.00} s after that"))
             : (transition.EndingInWords, transition.GapInWords);
@@ -72,7 +78,8 @@ internal sealed class TermRecording(
     private async Task<TransitionFacts> ReadFactsAsync()
     {
         var note = await ReadNoteAsync();
-        // A whole log for each takeover would be too much: whoever saw the leader before knows what it says.
+        // Reading the whole history on every takeover is expensive, and unnecessary if this node observed the previous
+        // leader.
         var logged = held.Succession.Previous is null
             ? (await AskAsync(t => ledger.ReadLogAsync(held.Term.Election, Transition.Log, t))).Select(Transition.FromJson).OfType<Transition>().LastOrDefault()
             : null;
@@ -88,7 +95,10 @@ internal sealed class TermRecording(
         return true;
     });
 
-    /// <summary>Asks the store a few times, while the term lasts: an answer that was lost costs an entry twice, which readers bear.</summary>
+    /// <summary>
+    /// Calls the store with retries while the term lasts. A lost response can duplicate an entry, which readers
+    /// tolerate.
+    /// </summary>
     private async Task<T> AskAsync<T>(Func<CancellationToken, ValueTask<T>> ask)
     {
         for (var attempt = 1; ; attempt++)
@@ -111,7 +121,7 @@ internal sealed class TermRecording(
         await turns.WaitAsync(either.Token);
         try
         {
-            // The outer bound is for a store that does not obey its token.
+            // The outer timeout protects against a store that ignores its cancellation token.
             return await ask(either.Token).Within(times.Lease, clock, over);
         }
         finally
@@ -120,12 +130,15 @@ internal sealed class TermRecording(
         }
     }
 
-    /// <summary>Started elsewhere: what a store does before its first await must not hold up those who are told after this.</summary>
+    /// <summary>
+    /// Writes the first note on another thread, so that the synchronous part of the store call does not delay other
+    /// cancellation callbacks.
+    /// </summary>
     private void Told(ElectionThreads threads)
     {
         lock (_gate)
         {
-            // Told to stop by the end itself, which says all; it may be here first, from another thread.
+            // If the term has already ended, possibly on another thread, the final note covers everything.
             if (_ended || held.EndedBecause is not null)
                 return;
             _told = (clock.GetUtcNow(), clock.GetTimestamp());
@@ -150,7 +163,8 @@ internal sealed class TermRecording(
     private async Task SayAsync(string key, LossReason? reason, double? drained)
     {
         var said = NoteFor(reason, drained);
-        // Whose trust ran out has mostly lost the store, and knows best when it ceased to lead: it says so when it can.
+        // A leader whose trust window expired has usually lost its store connection, but only it knows exactly when it
+        // stepped down, so it retries.
         for (var left = reason == LossReason.Expired ? Attempts : 1; left > 0; left--)
         {
             try
@@ -166,12 +180,12 @@ internal sealed class TermRecording(
             }
             catch (StaleTermException)
             {
-                // The next term has begun to write: it made its entry of what it saw.
+                // The next term has already written and recorded its own observation.
                 return;
             }
             catch (Exception exception)
             {
-                // The store is away, or closed with the process.
+                // The store is unavailable, or was disposed during shutdown.
                 if (left == 1)
                     ElectionLog.NoteNotWritten(logger, held.Term.Election, held.Token, exception);
                 else

@@ -7,75 +7,88 @@ using AspireElection.Timing;
 
 namespace AspireElection.History;
 
-/// <summary>How the seat came to a leader, as that leader measured it; kept in the election's ledger.</summary>
+/// <summary>
+/// Records how a node became the leader, as measured by that node. Transitions are stored in the election's ledger.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Transition
 {
-    /// <summary>The log of the ledger in which transitions stand, oldest first.</summary>
+    /// <summary>The name of the ledger log that holds the transitions, oldest first.</summary>
     public const string Log = "history";
 
-    /// <summary>How many entries the log keeps; a term may take two, of which the later counts.</summary>
+    /// <summary>
+    /// The number of entries that the log retains. A term may write two entries, and the later one supersedes the
+    /// earlier.
+    /// </summary>
     public const int Kept = 400;
 
     private const int MostSteps = 20;
 
-    /// <summary>The fencing token of the term that began.</summary>
+    /// <summary>Gets the fencing token of the new term.</summary>
     public required long Term { get; init; }
 
-    /// <summary>Who leads in it.</summary>
+    /// <summary>Gets the node ID of the new leader.</summary>
     public required string Node { get; init; }
 
-    /// <summary>When it began, by its leader's wall clock; for people, never for decisions.</summary>
+    /// <summary>Gets the time at which the term started, by the new leader's wall clock. For display only.</summary>
     public required DateTimeOffset At { get; init; }
 
-    /// <summary>The term before, 0 when none is known.</summary>
+    /// <summary>Gets the fencing token of the previous term, or 0 if it is unknown.</summary>
     public long PreviousTerm { get; init; }
 
-    /// <summary>Who led before; null when nobody is known to.</summary>
+    /// <summary>Gets the node ID of the previous leader, or null if it is unknown.</summary>
     public string? PreviousNode { get; init; }
 
     /// <summary>
-    /// Why the term before ended: <c>first</c> (there was none), <c>resigned</c>, <c>preempted</c>, <c>stopped</c>,
-    /// <c>released</c> (its leader gave the seat back, and why did not arrive in time),
-    /// <c>died</c> (its process was seen to end), <c>expired</c> (its leader fell silent), <c>lost</c>, or <c>unknown</c>.
+    /// Gets the reason why the previous term ended: <c>first</c> (there was no previous term), <c>resigned</c>,
+    /// <c>preempted</c>, <c>stopped</c>, <c>released</c> (the lease was released, but the reason was not recorded in
+    /// time), <c>died</c> (the leader's process exited), <c>disconnected</c> (its connection closed), <c>expired</c>
+    /// (it became unresponsive), <c>lost</c> or <c>unknown</c>.
     /// </summary>
     [AllowNull]
     public string Reason { get; init => field = value ?? "unknown"; } = "unknown";
 
-    /// <summary>For how long no leader was at work, in milliseconds, as far as the new leader can tell; null when it cannot.</summary>
+    /// <summary>
+    /// Gets the time without a working leader in milliseconds, as measured by the new leader, or null if it is unknown.
+    /// </summary>
     public double? LeaderlessMs { get; init; }
 
-    /// <summary>Whether <see cref="LeaderlessMs"/> may have been longer: the leader before fell silent, and could trust in its term until then.</summary>
+    /// <summary>
+    /// Gets a value indicating whether <see cref="LeaderlessMs"/> is only a lower bound. This is the case if the
+    /// previous leader became unresponsive, because the gap is then measured from the end of its trust window.
+    /// </summary>
     public bool IsAtLeast { get; init; }
 
-    /// <summary>The parts of the hand-over in their order; empty where nothing was measured.</summary>
+    /// <summary>Gets the steps of the transition in order. The list is empty if nothing was measured.</summary>
     [AllowNull]
     public IReadOnlyList<TransitionStep> Steps { get; init => field = value ?? []; } = [];
 
-    /// <summary>By how much longer than <see cref="LeaderlessMs"/> it may have been, where that is not known.</summary>
+    /// <summary>
+    /// How much longer than <see cref="LeaderlessMs"/> the gap may have been, if that is only a lower bound.
+    /// </summary>
     [JsonIgnore]
     internal double SilenceMs => IsAtLeast ? Steps.Where(s => s.Name == "silence").Sum(s => s.Ms) : 0;
 
-    /// <summary>Somebody led before, and did not hand over.</summary>
+    /// <summary>Whether there was a previous leader whose term ended without a handover.</summary>
     [JsonIgnore]
     internal bool IsUnplanned => PreviousNode is not null && Reason is ("died" or "expired" or "lost" or "unknown");
 
-    /// <summary>What became of who led before, for the log.</summary>
+    /// <summary>Describes what happened to the previous leader, for the log.</summary>
     [JsonIgnore]
     internal string EndingInWords => Reason switch
     {
-        "died" => "has ended",
-        "lost" => "lost the seat",
-        _ => "fell silent",
+        "died" => "exited",
+        "lost" => "lost its lease",
+        _ => "became unresponsive",
     };
 
-    /// <summary>For how long nobody led, for the log.</summary>
+    /// <summary>Describes the time without a leader, for the log.</summary>
     [JsonIgnore]
     internal string GapInWords => LeaderlessMs is { } gap
         ? FormattableString.Invariant($"{gap / 1000:0.00}{(IsAtLeast ? FormattableString.Invariant($" to {(gap + SilenceMs) / 1000:0.00}") : "")} s")
-        : "a time that is not known";
+        : "an unknown time";
 
-    /// <summary>The transitions that the ledger holds, oldest first, one for each term; asks the store.</summary>
+    /// <summary>Reads the transitions of an election from the store, oldest first and one per term.</summary>
     public static async Task<IReadOnlyList<Transition>> ReadAllAsync(ILedger ledger, string election, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
@@ -86,10 +99,12 @@ public sealed record Transition
 
     internal string ToJson() => JsonSerializer.Serialize(this, TransitionJson.Default.Transition);
 
-    /// <summary>Null for what is no transition: one damaged entry must not hide the others.</summary>
+    /// <summary>
+    /// Parses an entry, or returns null if it is invalid, so that one corrupt entry does not hide the others.
+    /// </summary>
     internal static Transition? FromJson(string json)
     {
-        // What is declared without null may still hold some in a list.
+        // The serializer does not enforce nullable annotations on list elements.
         if (ForeignJson.Parse(json, TransitionJson.Default.Transition) is not { } read || read.Steps.Any(s => s is null))
             return null;
         return read with
@@ -102,16 +117,17 @@ public sealed record Transition
     }
 }
 
-/// <summary>A part of a hand-over.</summary>
+/// <summary>One measured step of a leadership transition.</summary>
 /// <param name="Name">
-/// <c>silence</c> (from the last sign of the old leader to the end of its trust), <c>drain</c> (from the signal to the
-/// end of the old leader's work), <c>release</c>, <c>grant</c>, or <c>first job</c>.
+/// The name of the step: <c>silence</c> (from the old leader's last sign of life to the end of its trust window),
+/// <c>drain</c> (from the stop signal until the old leader's work finished), <c>release</c>, <c>grant</c> or <c>first
+/// job</c>.
 /// </param>
-/// <param name="Ms">How long it took, in milliseconds.</param>
+/// <param name="Ms">The duration of the step in milliseconds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransitionStep(string Name, double Ms);
 
-// Others may write into the ledger: an entry whose node is null would be met by whoever shows it.
+// Other applications can write to the ledger, so reject null in non-nullable properties before it reaches the page.
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(Transition))]
 internal sealed partial class TransitionJson : JsonSerializerContext;

@@ -1,20 +1,20 @@
 namespace AspireElection.History;
 
-/// <summary>Everything that a new leader knows of how the seat came to it, made into one <see cref="Transition"/>.</summary>
-/// <param name="Term">Its term.</param>
-/// <param name="Since">When it began, by its wall clock.</param>
-/// <param name="Lease">The lease: no part between two nodes that both run takes longer.</param>
-/// <param name="Seen">What it had seen.</param>
-/// <param name="HandOverNote">What the last leader that ended in an orderly way has left; null when nobody has.</param>
-/// <param name="Logged">The last transition of the log; read only by a node that has seen nobody lead.</param>
-/// <param name="FirstJob">From the beginning of the term to its first job; null while there was none.</param>
+/// <summary>The inputs from which a new leader builds its <see cref="Transition"/>.</summary>
+/// <param name="Term">The new term.</param>
+/// <param name="Since">When the term started, by the new leader's wall clock.</param>
+/// <param name="Lease">The lease duration, which bounds any step between two running nodes.</param>
+/// <param name="Seen">What the new leader observed about the previous term.</param>
+/// <param name="HandOverNote">The latest handover note, or null if there is none.</param>
+/// <param name="Logged">The last recorded transition, read only if this node has observed no leader.</param>
+/// <param name="FirstJob">The time from the start of the term to its first job, or null if no job has started.</param>
 internal sealed record TransitionFacts(
     Term Term, DateTimeOffset Since, TimeSpan Lease, Succession Seen, HandOverNote? HandOverNote, Transition? Logged, TimeSpan? FirstJob)
 {
     public Transition ToTransition()
     {
         var (previous, node) = Previous();
-        // What an earlier leader has left says nothing of a later one that was killed.
+        // A note from an older term says nothing about a later leader that was killed.
         var said = HandOverNote is { } left && left.Term == previous && previous > 0 ? left : null;
         var transition = new Transition { Term = Term.Token, Node = Term.Candidate.NodeId, At = Since, PreviousTerm = previous, PreviousNode = node };
         var grant = Seen.Leaderless ?? Seen.Granted;
@@ -32,7 +32,7 @@ internal sealed record TransitionFacts(
         }
 
         var reason = said?.Reason ?? Seen.Ended ?? (Seen.Released ? "released" : Seen.CutOff || Seen.Leaderless is not null ? "expired" : "unknown");
-        // Who has seen nobody lead found the seat free; for how long it had been so it cannot tell.
+        // A node that never observed a leader found the lease free and cannot know for how long it had been.
         if (Seen.Previous is null)
             return transition with { Reason = reason, LeaderlessMs = said is null ? null : LeaderlessSince(said), Steps = [Step("grant", grant), .. AfterGrant()] };
         var own = OwnWord(said);
@@ -46,7 +46,8 @@ internal sealed record TransitionFacts(
     }
 
     /// <summary>
-    /// The gap by the word of a leader that fell silent and knows when it ceased. Between two wall clocks: null where that cannot be.
+    /// Computes the gap from the note of an unresponsive leader, which knows exactly when it stepped down. This
+    /// compares two wall clocks, so it returns null if the result is implausible.
     /// </summary>
     private TimeSpan? OwnWord(HandOverNote? said) =>
         said is not null && Seen.IsLeast && Since - said.At - TimeSpan.FromMilliseconds(said.DrainMs ?? 0) is var gap && gap > TimeSpan.Zero && gap <= Seen.Leaderless + Seen.Silence ? gap : null;
@@ -59,8 +60,8 @@ internal sealed record TransitionFacts(
     }
 
     /// <summary>
-    /// From the end of the drain, or from the signal where that end is not known, until the seat was seen free. Between two
-    /// wall clocks: null where that cannot be, because one of them is wrong.
+    /// Computes the time from the end of the drain (or its start, if the end is unknown) until the lease was observed
+    /// to be free. This compares two wall clocks, so it returns null if the result is implausible.
     /// </summary>
     private TimeSpan? ReleaseAfter(HandOverNote said, TimeSpan grant) =>
         Since - grant - said.At - TimeSpan.FromMilliseconds(said.DrainMs ?? 0) is var release && release >= TimeSpan.Zero && release <= Lease ? release : null;

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.History;
 
 /// <summary>
-/// Writes how each of a candidate's terms began, and leaves a note when one ends. All of it beside the term: no
-/// drain, no release and no renewal waits for it, and what fails here costs history and nothing else.
+/// Records how each of a candidate's terms started, and writes a handover note when one ends. It runs in the
+/// background: no drain, release or renewal waits for it, and a failure loses only history.
 /// </summary>
 internal sealed class TransitionRecorder(
     ILedger ledger, LeadershipTimes times, TimeProvider clock, ElectionThreads threads, SemaphoreSlim turns, ILogger logger)
@@ -13,13 +13,17 @@ internal sealed class TransitionRecorder(
     private readonly Lock _gate = new();
     private TermRecording? _newest;
 
-    /// <summary>Whether somebody tells of the first job (<see cref="JobsBegin"/>); else the work begins with the term.</summary>
+    /// <summary>
+    /// Whether the job scheduler calls <see cref="JobsBegin"/>. If not, work is considered to start with the term.
+    /// </summary>
     public bool TellsOfJobs { get; init; }
 
-    /// <summary>Whether there is work beside jobs.</summary>
+    /// <summary>Whether the leader has work other than jobs.</summary>
     public bool HasWork { get; init; }
 
-    /// <summary>Work of a term that is over at once: the rest goes on by itself, so that no drain waits for it.</summary>
+    /// <summary>
+    /// Starts recording in the background and returns a completed task, so that a drain never waits for the recording.
+    /// </summary>
     public Task BeginAsync(Leadership held)
     {
         if (RecordingOf(held) is not { } recording)
@@ -30,10 +34,15 @@ internal sealed class TransitionRecorder(
         return Task.CompletedTask;
     }
 
-    /// <summary>The first job of the term begins, or none was due and all stand ready; told again it changes nothing.</summary>
+    /// <summary>
+    /// Reports that the term's first job has started, or that all jobs are scheduled and none is due. Idempotent.
+    /// </summary>
     public void JobsBegin(Leadership held) => RecordingOf(held)?.JobsBegin();
 
-    /// <summary>Jobs may begin before the recording does. Null for a term whose jobs outlive it.</summary>
+    /// <summary>
+    /// Creates the term's recorder on first use, because jobs may start before the recording does. Returns null if a
+    /// newer term has started.
+    /// </summary>
     private TermRecording? RecordingOf(Leadership held)
     {
         lock (_gate)

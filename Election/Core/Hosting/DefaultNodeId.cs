@@ -3,14 +3,15 @@ using System.Text;
 
 namespace AspireElection;
 
-/// <summary>The node's name where nobody gives it one.</summary>
+/// <summary>Computes the default node ID and instance ID from the environment.</summary>
 internal static class DefaultNodeId
 {
     private const string Instance = "service.instance.id=";
 
     /// <summary>
-    /// The host's name, which in a pod is the pod's unless it has the network of its machine (then <c>POD_NAME</c> says it); where telemetry is told of an instance, as by Aspire, the name of the service and the instance.
-    /// That is what the Aspire dashboard calls a replica, such as <c>worker-1</c>.
+    /// Returns the service name and instance ID if OpenTelemetry is configured with an instance ID, which under Aspire
+    /// gives the replica name, such as <c>worker-1</c>. Otherwise returns the host name. <c>POD_NAME</c> overrides the
+    /// host name, because a pod on the host network has the name of its machine.
     /// </summary>
     public static string Of(Func<string, string?> environment)
     {
@@ -23,15 +24,21 @@ internal static class DefaultNodeId
         return instance.Length > 0 && ElectionOptionsValidator.IsName($"{service}-{instance}") ? $"{service}-{instance}" : host;
     }
 
-    /// <summary>Replaces the characters that a node ID does not allow. A Windows computer name may contain letters of any script.</summary>
+    /// <summary>
+    /// Replaces the characters that a node ID does not allow. A Windows computer name may contain letters of any
+    /// script.
+    /// </summary>
     public static string FromMachineName(string name)
     {
         var allowed = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
-        // The hash keeps names apart that differ only in replaced characters.
+        // The hash distinguishes names that differ only in replaced characters.
         return allowed == name ? name : $"{allowed}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)), 0, 3)}";
     }
 
-    /// <summary>Where a pod is, as far as it was told: its namespace and its machine, such as <c>shop.machine-3</c>. Null outside Kubernetes.</summary>
+    /// <summary>
+    /// Returns the pod's namespace and machine, such as <c>shop.machine-3</c>, from whichever variables are set.
+    /// Returns null outside Kubernetes.
+    /// </summary>
     public static string? PlaceOf(Func<string, string?> environment)
     {
         if (string.IsNullOrEmpty(environment("KUBERNETES_SERVICE_HOST")))

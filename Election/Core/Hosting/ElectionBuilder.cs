@@ -8,7 +8,9 @@ using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
 
-/// <summary>An election that is being added to a host: it still needs a store, and may get jobs.</summary>
+/// <summary>
+/// Configures the store, jobs, hosted services and migrations of an election. Every election requires a store.
+/// </summary>
 public sealed class ElectionBuilder
 {
     internal ElectionBuilder(string election, IServiceCollection services)
@@ -17,31 +19,44 @@ public sealed class ElectionBuilder
         Services = services;
     }
 
-    /// <summary>The election's name.</summary>
+    /// <summary>Gets the name of the election.</summary>
     public string Election { get; }
 
-    /// <summary>The host's services.</summary>
+    /// <summary>Gets the host's service collection.</summary>
     public IServiceCollection Services { get; }
 
-    /// <summary>Where the election lives. Each election has one store; the last one named counts.</summary>
+    /// <summary>
+    /// Uses the store that a factory creates. An election has one store, so the last registration wins.
+    /// </summary>
+    /// <param name="store">A factory that creates the store. The host disposes the result.</param>
+    /// <returns>This builder, for chaining.</returns>
     public ElectionBuilder UseStore(Func<IServiceProvider, IElectionStore> store)
     {
         Services.AddKeyedSingleton(Election, (services, _) => store(services));
         return this;
     }
 
-    /// <summary>The same with an existing store, which is not disposed with the host.</summary>
+    /// <summary>Uses an existing store. An election has one store, so the last registration wins.</summary>
+    /// <param name="store">The store. The host does not dispose it.</param>
+    /// <returns>This builder, for chaining.</returns>
     public ElectionBuilder UseStore(IElectionStore store)
     {
         Services.AddKeyedSingleton(Election, store);
         return this;
     }
 
-    /// <summary>Adds a job that runs on the leader only. Jobs that run once do so in the order in which they were added, each after the previous one has succeeded.</summary>
-    /// <remarks>An invalid or duplicate <see cref="ILeaderJob.Name"/>, or an invalid schedule, fails the start of the host with an <see cref="InvalidOperationException"/>.</remarks>
+    /// <summary>
+    /// Adds a job that runs only on the leader. Run-once jobs run in the order in which they were added, each after the
+    /// previous one has succeeded.
+    /// </summary>
+    /// <remarks>
+    /// If the job's <see cref="ILeaderJob.Name"/> is invalid or a duplicate, or its schedule is invalid, the host fails
+    /// to start with an <see cref="InvalidOperationException"/>.
+    /// </remarks>
     /// <typeparam name="TJob">
-    /// The job, which is created once. If it needs a scoped service such as a <c>DbContext</c>, or a transient one that takes <see cref="IServiceProvider"/> such as a
-    /// mediator, it is re-created in a separate scope for each run, and every 2 s on the leader to read its schedule.
+    /// The job, which is created once. If it needs a scoped service such as a <c>DbContext</c>, or a transient one that
+    /// takes <see cref="IServiceProvider"/> such as a mediator, it is re-created in a separate scope for each run, and
+    /// every 2 s on the leader to read its schedule.
     /// </typeparam>
     public ElectionBuilder AddLeaderJob<TJob>()
         where TJob : class, ILeaderJob
@@ -53,16 +68,23 @@ public sealed class ElectionBuilder
     }
 
     /// <summary>
-    /// Adds a hosted service that runs on the leader only, with the lifecycle calls, tokens and order of the generic host. It is created in a separate scope and
-    /// started when this node becomes leader, and stopped within <see cref="ElectionOptions.DrainLimit"/> and disposed before the next leader begins.
+    /// Adds a hosted service that runs only on the leader, with the same lifecycle calls, tokens and ordering as in the
+    /// generic host. It is created in a separate scope and started when this node becomes the leader. It is stopped
+    /// within <see cref="ElectionOptions.DrainLimit"/> and disposed before the next leader starts.
     /// </summary>
     /// <remarks>
-    /// A service whose <c>ExecuteAsync</c> returns stays alive until the leadership ends. One that throws is restarted after a pause that doubles from 1 s to 5 minutes.
-    /// If the service is also registered as a singleton, that instance runs in every term, and the host disposes it.
-    /// A missing dependency fails the start of the host with an <see cref="InvalidOperationException"/>.
+    /// A service whose <c>ExecuteAsync</c> returns stays alive until the leadership ends. One that throws is restarted
+    /// after a delay that doubles from 1 second to 5 minutes. If the service is also registered as a singleton, that
+    /// instance runs in every term and the host disposes it. If a dependency is missing, the host fails to start with
+    /// an <see cref="InvalidOperationException"/>.
     /// </remarks>
-    /// <param name="name">Its name on the election page and in telemetry, 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>. Default: the name of its class.</param>
-    /// <typeparam name="TService">The service. Adding it twice under one name has no effect.</typeparam>
+    /// <param name="name">
+    /// The name shown on the election page and in telemetry: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. The
+    /// default is the class name.
+    /// </param>
+    /// <typeparam name="TService">
+    /// The type of the service. Adding it again under the same name has no effect.
+    /// </typeparam>
     public ElectionBuilder AddHostedService<TService>(string? name = null)
         where TService : class, IHostedService
     {
@@ -70,11 +92,23 @@ public sealed class ElectionBuilder
         return Registered<ServiceRegistration>().Contains(registration) ? this : AddService(registration);
     }
 
-    /// <summary>Adds a hosted service that a factory creates, and that runs on the leader only, with the lifecycle calls, tokens and order of the generic host.</summary>
-    /// <remarks>A service whose <c>ExecuteAsync</c> returns stays alive until the leadership ends. One that throws is restarted after a pause that doubles from 1 s to 5 minutes.</remarks>
-    /// <param name="factory">Called for each start, with the services of a separate scope. The result is disposed after it has stopped, unless it is a registered singleton.</param>
-    /// <param name="name">Its name on the election page and in telemetry, 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>. Default: the name of <typeparamref name="TService"/>.</param>
-    /// <typeparam name="TService">The service.</typeparam>
+    /// <summary>
+    /// Adds a hosted service that is created by a factory and runs only on the leader, with the same lifecycle calls,
+    /// tokens and ordering as in the generic host.
+    /// </summary>
+    /// <remarks>
+    /// A service whose <c>ExecuteAsync</c> returns stays alive until the leadership ends. One that throws is restarted
+    /// after a delay that doubles from 1 second to 5 minutes.
+    /// </remarks>
+    /// <param name="factory">
+    /// Creates the service for each start, from a separate scope. The result is disposed after it stops, unless it is a
+    /// registered singleton.
+    /// </param>
+    /// <param name="name">
+    /// The name shown on the election page and in telemetry: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. The
+    /// default is the name of <typeparamref name="TService"/>.
+    /// </param>
+    /// <typeparam name="TService">The type of the service.</typeparam>
     /// <exception cref="ArgumentNullException"><paramref name="factory"/> is null.</exception>
     public ElectionBuilder AddHostedService<TService>(Func<IServiceProvider, TService> factory, string? name = null)
         where TService : class, IHostedService
@@ -84,23 +118,37 @@ public sealed class ElectionBuilder
     }
 
     /// <summary>
-    /// Adds a hosted service that runs on the leader only, and restarts it whenever its <c>ExecuteAsync</c> returns.
+    /// Adds a hosted service that runs only on the leader, and restarts it whenever its <c>ExecuteAsync</c> returns.
     /// Otherwise it behaves like <see cref="AddHostedService{TService}(string)"/>, which suits most services better.
     /// </summary>
-    /// <param name="name">Its name on the election page and in telemetry, 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>. Default: the name of its class.</param>
-    /// <typeparam name="TService">The service.</typeparam>
+    /// <param name="name">
+    /// The name shown on the election page and in telemetry: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. The
+    /// default is the class name.
+    /// </param>
+    /// <typeparam name="TService">The type of the service.</typeparam>
     public ElectionBuilder AddLeaderService<TService>(string? name = null)
         where TService : class, IHostedService =>
         AddService(new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), null, RestartsAfterReturn: true));
 
     /// <summary>
-    /// Adds a step to the job <c>migrations</c>: <c>AddMigrations&lt;ShopContext&gt;((db, stop) => db.Database.MigrateAsync(stop))</c>. Steps run in the order in
-    /// which they were added, on one node at a time, and before the build's other work.
+    /// Adds a step to the <c>migrations</c> job, for example <c>AddMigrations&lt;ShopContext&gt;((db, stop) =>
+    /// db.Database.MigrateAsync(stop))</c>. Steps run in the order in which they were added, on one node at a time, and
+    /// before the application's other leader work.
     /// </summary>
-    /// <remarks>A node migrates when it calls <see cref="Candidate.WaitForJobAsync"/>, or else when it first becomes leader. A failure is retried after a pause that doubles from 1 s to 30 s.</remarks>
-    /// <param name="migrate">Must be idempotent. It is called on every start, and must apply only what the database lacks.</param>
-    /// <param name="version">If set, the step is skipped once this version has succeeded, even if the database is replaced. Default: none.</param>
-    /// <typeparam name="TService">A service of the host, resolved from a separate scope.</typeparam>
+    /// <remarks>
+    /// A node migrates when it calls <see cref="Candidate.WaitForJobAsync"/>, or otherwise when it first becomes the
+    /// leader. A failure is retried after a delay that doubles from 1 to 30 seconds.
+    /// </remarks>
+    /// <param name="migrate">
+    /// Applies the migrations. Must be idempotent: it is called on every start and must apply only what is pending.
+    /// </param>
+    /// <param name="version">
+    /// An optional version. If set, the step is skipped once this version has succeeded, even if the database is
+    /// replaced.
+    /// </param>
+    /// <typeparam name="TService">
+    /// The service that is passed to <paramref name="migrate"/>, resolved from a separate scope.
+    /// </typeparam>
     /// <exception cref="ArgumentNullException"><paramref name="migrate"/> is null.</exception>
     public ElectionBuilder AddMigrations<TService>(Func<TService, CancellationToken, Task> migrate, string? version = null)
         where TService : notnull
@@ -118,7 +166,9 @@ public sealed class ElectionBuilder
         return this;
     }
 
-    /// <summary>The name of a generic class has a backtick, which a job's name does not allow.</summary>
+    /// <summary>
+    /// Returns the class name, replacing the backtick of a generic class, which is invalid in a job name.
+    /// </summary>
     private static string NameOf<TService>() => typeof(TService).Name.Replace('`', '-');
 
     private ElectionBuilder AddService(ServiceRegistration registration)

@@ -7,22 +7,33 @@ using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Adds elections to a host.</summary>
+/// <summary>Extension methods for adding elections to a host and retrieving their candidates.</summary>
 public static class ElectionHostExtensions
 {
-    /// <summary>So many requests of history at once: hundreds of terms may begin at one instant, and jobs come first.</summary>
+    /// <summary>
+    /// Limits concurrent history requests, because hundreds of terms may start together and jobs take precedence.
+    /// </summary>
     private const int HistoryAtOnce = 8;
 
-    /// <summary>For giving back the seat, and for what else the host stops.</summary>
+    /// <summary>
+    /// The shutdown time reserved after the drain for releasing the lease and stopping the host's other services.
+    /// </summary>
     private static readonly TimeSpan AfterDrain = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Adds an election. The host starts its <see cref="Candidate"/> once it is up, and resigns first when it stops. Ask
-    /// for the candidate by <c>[FromKeyedServices("name")]</c>, or for all of them by <see cref="Elections"/>.
+    /// Adds an election to the application. Its <see cref="Candidate"/> starts after the host has started, and resigns
+    /// before other services stop.
     /// </summary>
-    /// <param name="builder">The host.</param>
-    /// <param name="election">The election's name, 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>, the same on every node.</param>
-    /// <param name="configure">Settings; validated when the host starts.</param>
+    /// <remarks>
+    /// Inject the candidate with <c>[FromKeyedServices("name")]</c>, or inject <see cref="Elections"/> to get all
+    /// candidates.
+    /// </remarks>
+    /// <param name="builder">The application builder.</param>
+    /// <param name="election">
+    /// The name of the election, identical on every node: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.
+    /// </param>
+    /// <param name="configure">Configures the options, which are validated when the host starts.</param>
+    /// <returns>A builder for choosing the store and adding jobs and services.</returns>
     public static ElectionBuilder AddElection(
         this IHostApplicationBuilder builder, string election, Action<ElectionOptions>? configure = null)
     {
@@ -30,7 +41,20 @@ public static class ElectionHostExtensions
         return builder.Services.AddElection(election, configure);
     }
 
-    /// <summary>The same for a host of another kind.</summary>
+    /// <summary>
+    /// Adds an election to a service collection. Its <see cref="Candidate"/> starts after the host has started, and
+    /// resigns before other services stop.
+    /// </summary>
+    /// <remarks>
+    /// Inject the candidate with <c>[FromKeyedServices("name")]</c>, or inject <see cref="Elections"/> to get all
+    /// candidates.
+    /// </remarks>
+    /// <param name="services">The service collection.</param>
+    /// <param name="election">
+    /// The name of the election, identical on every node: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.
+    /// </param>
+    /// <param name="configure">Configures the options, which are validated when the host starts.</param>
+    /// <returns>A builder for choosing the store and adding jobs and services.</returns>
     public static ElectionBuilder AddElection(
         this IServiceCollection services, string election, Action<ElectionOptions>? configure = null)
     {
@@ -38,7 +62,7 @@ public static class ElectionHostExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ElectionOptions>, ElectionOptionsValidator>());
         services.AddOptions<HostOptions>().PostConfigure<IOptionsMonitor<ElectionOptions>>((host, elections) => GiveTime(host, elections, election));
         services.TryAddSingleton<Elections>();
-        // An instance, which the host does not dispose: a hand-over note may still be on its way then.
+        // Registered as an instance so that the host does not dispose it while a handover note is still being written.
         services.TryAddKeyedSingleton<SemaphoreSlim>(nameof(TransitionRecorder), new SemaphoreSlim(HistoryAtOnce));
         services.TryAddSingleton(static _ => new Rehearsal(BootClock.Instance, ElectionThreads.OfProcess));
         services.AddSingleton(new ElectionName(election));
@@ -47,20 +71,23 @@ public static class ElectionHostExtensions
         return new ElectionBuilder(election, services);
     }
 
-    /// <summary>This host's candidate in an election: <c>host.GetElection("shop").IsLeader</c>.</summary>
-    /// <exception cref="InvalidOperationException">The host has no such election.</exception>
+    /// <summary>Gets the host's candidate in an election, as in <c>host.GetElection("shop").IsLeader</c>.</summary>
+    /// <param name="host">The host.</param>
+    /// <param name="election">The name of the election.</param>
+    /// <returns>The candidate that represents this node.</returns>
+    /// <exception cref="InvalidOperationException">The host has no election with that name.</exception>
     public static Candidate GetElection(this IHost host, string election)
     {
         ArgumentNullException.ThrowIfNull(host);
         return host.Services.GetElection(election);
     }
 
-    /// <summary>The same by the services of a host.</summary>
+    /// <summary>Gets the candidate of an election from a host's services.</summary>
     internal static Candidate GetElection(this IServiceProvider services, string election) =>
         services.GetService<Elections>()?.Find(election) ?? throw new InvalidOperationException(
             $"This host has no election '{election}'; it has: {string.Join(", ", services.GetServices<ElectionName>().Select(n => n.Value).DefaultIfEmpty("none"))}");
 
-    /// <summary>A host that ended sooner would cut off what may still drain.</summary>
+    /// <summary>Extends the host's shutdown timeout if it would interrupt the drain.</summary>
     private static void GiveTime(HostOptions host, IOptionsMonitor<ElectionOptions> elections, string election)
     {
         try
@@ -71,7 +98,7 @@ public static class ElectionHostExtensions
         }
         catch (OptionsValidationException)
         {
-            // The start of the host tells of all that is wrong at once.
+            // Host startup reports all validation errors together.
         }
     }
 }

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.Hosting;
 
 /// <summary>
-/// Starts the elections when everything else is up (only then the node's own address is known), and resigns before
-/// anything else stops, so that the successor leads while this node still answers.
+/// Starts the elections after all other services, because the node's address is not known earlier. Resigns before other
+/// services stop, so that the successor takes over while this node still serves requests.
 /// </summary>
 internal sealed class ElectionService(Elections elections, Rehearsal rehearsal) : IHostedLifecycleService
 {
@@ -42,7 +42,8 @@ internal sealed class ElectionService(Elections elections, Rehearsal rehearsal) 
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The store does not answer, and the host's time to stop is over: the seat goes on when its lease ends.
+            // The store did not respond within the shutdown timeout, so the lease will expire instead of being
+            // released.
         }
     }
 

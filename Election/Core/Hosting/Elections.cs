@@ -2,17 +2,20 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
 
-/// <summary>All elections of a host, in the order in which they were added.</summary>
+/// <summary>Provides access to all elections of a host.</summary>
 public sealed class Elections
 {
-    /// <summary>Made by the host.</summary>
+    /// <summary>Initializes a new instance from the host's services. Called by dependency injection.</summary>
     public Elections(IServiceProvider services) =>
         Candidates = [.. services.GetServices<ElectionName>().Select(n => services.GetRequiredKeyedService<Candidate>(n.Value))];
 
-    /// <summary>This node in each of them.</summary>
+    /// <summary>Gets this node's candidate in each election, in the order in which the elections were added.</summary>
     public IReadOnlyList<Candidate> Candidates { get; }
 
-    /// <summary>This node in the election called <paramref name="election"/>; null when it takes no part.</summary>
+    /// <summary>
+    /// Returns this node's candidate in the election named <paramref name="election"/>, or null if the host has no such
+    /// election.
+    /// </summary>
     public Candidate? Find(string election) => Candidates.FirstOrDefault(c => c.Election == election);
 }
 

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Takes the place of the host's lifetime for a candidate that waits for a job before its host has started.</summary>
-/// <param name="lifetime">Null if the services belong to no host.</param>
-/// <param name="needsListener">Whether the store cannot elect until the host listens.</param>
-/// <param name="clock">Measures the limits.</param>
+/// <summary>Handles shutdown signals for a candidate that waits for a job before its host has started.</summary>
+/// <param name="lifetime">The host's lifetime, or null if the services do not belong to a host.</param>
+/// <param name="needsListener">Whether the store cannot elect a leader until the host is listening.</param>
+/// <param name="clock">The clock for timeouts.</param>
 internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needsListener, TimeProvider clock)
 {
     private static readonly TimeSpan UntilStarting = TimeSpan.FromSeconds(3);
@@ -50,14 +50,17 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
         }
         catch (OperationCanceledException) when (_wasSignalled)
         {
-            // The runtime ends the process when the signal handler returns. Throwing before that would print an unhandled exception.
+            // The runtime ends the process when the signal handler returns. Throwing before that would print an
+            // unhandled exception.
             await candidate.StopAsync(CancellationToken.None);
             await Task.Delay(UntilTerminated, clock, CancellationToken.None);
             throw;
         }
     }
 
-    /// <summary>The application may be starting its host concurrently with the wait.</summary>
+    /// <summary>
+    /// Gives the host time to start listening, because the application may be starting it concurrently with the wait.
+    /// </summary>
     private async Task<bool> ListensInTimeAsync(Task waiting)
     {
         var either = Task.WhenAny(waiting, _started.Task);
@@ -66,7 +69,7 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
 
     private void OnSignal(Candidate candidate)
     {
-        // From its start on, the host handles the signals.
+        // Once the host is starting, it handles the signals itself.
         if (_isStarting)
             return;
         _wasSignalled = true;

@@ -2,24 +2,26 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Checks jobs and services when the host starts, on every node. Otherwise an error would first appear in a failover.</summary>
+/// <summary>
+/// Checks jobs and services when the host starts, on every node. Otherwise an error would first appear in a failover.
+/// </summary>
 internal static class JobValidation
 {
     /// <exception cref="InvalidOperationException">The message names every problem.</exception>
     public static void ThrowIfInvalid(string election, IReadOnlyList<ILeaderJob> jobs)
     {
-        // States are stored by name, so the second job of a name would inherit the success of the first.
+        // State is stored by name, so a second job with the same name would inherit the success of the first.
         var problems = jobs.Where(job => !ElectionOptionsValidator.IsName(job.Name))
             .Select(job => $"{ClassOf(job)}.{nameof(job.Name)} is '{job.Name}'; allowed: {ElectionOptionsValidator.Names}")
             .Concat(jobs.GroupBy(job => job.Name, StringComparer.Ordinal).Where(same => same.Count() > 1)
-                .Select(same => $"'{same.Key}' is the name of {string.Join(" and ", same.Select(ClassOf))}; allowed: one job of a name"))
+                .Select(same => $"'{same.Key}' is the name of {string.Join(" and ", same.Select(ClassOf))}; job names must be unique"))
             .Concat(jobs.Select(job => job is ServiceJob service ? service.Validate() : ValidateSchedule(job)).OfType<string>())
             .ToList();
         if (problems.Count > 0)
             throw new InvalidOperationException($"Jobs of election '{election}': {string.Join("; ", problems)}");
     }
 
-    /// <summary>The application's class, even if one of the library's wraps it.</summary>
+    /// <summary>Returns the name of the application's class, even if the library wraps it.</summary>
     private static string ClassOf(ILeaderJob job) =>
         job is ServiceJob service ? service.Registration.Type.Name
         : job is IReloadableJob ? job.GetType().GenericTypeArguments[0].Name

@@ -3,7 +3,8 @@ using AspireElection.Stores;
 namespace AspireElection.Hosting;
 
 /// <summary>
-/// A store in memory that has callers wait for its answers, as a server does: to be waited for is code of its own.
+/// Makes an in-memory store complete asynchronously, as a remote store does, so that the warm-up also compiles the
+/// asynchronous code paths.
 /// </summary>
 internal sealed class LateAnswers(IElectionStore store) : StoreBehind(store.Kind)
 {

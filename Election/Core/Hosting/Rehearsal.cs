@@ -6,36 +6,38 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Hosting;
 
 /// <summary>
-/// Goes through two terms of an election of its own, in memory, while the candidates of the host wait in line. What runs for the
-/// first time is compiled first: tens of milliseconds, in which a killed leader would have no successor, and a leader that
-/// resigns would keep its successor waiting.
+/// Runs two terms of a private in-memory election while the host's candidates wait in the queue. Otherwise JIT
+/// compilation would add tens of milliseconds to the first failover or handover.
 /// </summary>
 /// <remarks>
-/// Once in a host. Nobody is told: neither metrics nor spans nor logs, no store, no member and no health know of it, and
-/// what goes wrong in it costs only its use.
+/// The warm-up runs once per host. It is invisible to metrics, traces, logs, health checks, stores and other members,
+/// and its failure only makes the first term slower.
 /// </remarks>
 internal sealed class Rehearsal(TimeProvider clock, ElectionThreads threads) : IDisposable
 {
     private const string Name = "rehearsal";
     private const int Wanted = 2;
 
-    /// <summary>Lining up goes first.</summary>
+    /// <summary>Lets the real candidates join their queues first.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
     private ElectionOptions? _like;
 
-    /// <summary>How many terms it has gone through.</summary>
+    /// <summary>The number of terms completed so far.</summary>
     public int Terms { get; private set; }
 
-    /// <summary>Ends with it; it never fails.</summary>
+    /// <summary>Completes when the warm-up ends. Never faults.</summary>
     public Task Over { get; private set; } = Task.CompletedTask;
 
-    /// <summary>An election of the host: of the first that wants it the durations are taken, so that nothing looks at a clock more often than for it.</summary>
+    /// <summary>
+    /// Registers an election. The warm-up copies the durations of the first election that enables it, so that its
+    /// timers fire no more often than that election's.
+    /// </summary>
     public void For(ElectionOptions options) => _like ??= options.Rehearses ? options : null;
 
-    /// <summary>Plays it beside the host, where somebody wants it.</summary>
+    /// <summary>Starts the warm-up in the background if any election enables it.</summary>
     public void Begin()
     {
         if (_like is { } like)
@@ -55,8 +57,8 @@ internal sealed class Rehearsal(TimeProvider clock, ElectionThreads threads) : I
         }
         catch (Exception)
         {
-            // The host ends, or something of the runtime's failed that the election itself will tell of. Without the
-            // rehearsal the first term is slower, nothing else.
+            // Either the host is stopping, or the runtime failed in a way that the real election will also report. The
+            // only consequence is a slower first term.
         }
     }
 
@@ -76,20 +78,20 @@ internal sealed class Rehearsal(TimeProvider clock, ElectionThreads threads) : I
         options.Callbacks.LostLeadership = static (_, _) => { };
         await using var candidate = new Candidate(Name, store, options, Unheard.Instance, clock, threads, new Random(Wanted), CandidatePurpose.WarmUp);
         var job = new Job(like.LeaseDuration);
-        // Not disposed: last words may still be on their way.
+        // The semaphore is not disposed, because a handover note may still be in flight.
         LeaderWork.AddTo(candidate, [job], options, new SemaphoreSlim(1), clock);
         while (Terms < Wanted)
         {
             await candidate.UntilLeadingAsync(stopping).WaitAsync(Limit, clock, stopping);
             await job.Ran.WaitAsync(Limit, clock, stopping);
-            // It is renewed before it ends: so the loop takes both.
+            // Force a renewal before resigning, so that the leader loop runs both code paths.
             ((INode)candidate).Doubt();
             await candidate.ResignAsync(CancellationToken.None).WaitAsync(Limit, clock, stopping);
             Terms++;
         }
     }
 
-    /// <summary>Nothing to do, but at once.</summary>
+    /// <summary>An empty job that is due immediately.</summary>
     private sealed class Job(TimeSpan period) : ILeaderJob
     {
         private readonly TaskCompletionSource _ran = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -107,7 +109,7 @@ internal sealed class Rehearsal(TimeProvider clock, ElectionThreads threads) : I
         }
     }
 
-    /// <summary>Has each message made, and keeps none.</summary>
+    /// <summary>Formats each message, so that the formatters are compiled, and discards it.</summary>
     private sealed class Unheard : ILogger
     {
         public static readonly Unheard Instance = new();

@@ -1,4 +1,6 @@
 namespace AspireElection.Hosting;
 
-/// <summary>What a host puts between the candidate of an election and its store, so that it can keep them apart for a while.</summary>
+/// <summary>
+/// A decorator that a host places between a candidate and its store, so that it can temporarily disconnect them.
+/// </summary>
 internal sealed record StoreWrapper(Func<IElectionStore, IElectionStore> Around);

@@ -1,22 +1,34 @@
 namespace AspireElection.Jobs;
 
-/// <summary>Singleton work: it runs on the leader only.</summary>
+/// <summary>A job that runs only on the leader of an election.</summary>
 /// <remarks>
-/// The token of <see cref="RunAsync"/> fires when the leader resigns, is stopped or loses its term:
-/// the job then comes to its end within the drain limit. When <see cref="Leadership.Lost"/> fires another node may
-/// lead already; whatever the job still writes must carry its fencing token and will be refused.
+/// The token passed to <see cref="RunAsync"/> is canceled when the leader resigns, stops or loses its lease. The job
+/// must then return within <see cref="ElectionOptions.DrainLimit"/>. Once <see cref="Leadership.Lost"/> is canceled,
+/// another node may already be the leader, so every write should carry the fencing token that allows a stale write to
+/// be refused.
 /// </remarks>
 public interface ILeaderJob
 {
-    /// <summary>The job's name, unique in its election, 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>.</summary>
+    /// <summary>
+    /// Gets the name of the job, which must be unique in its election: 1 to 128 characters from <c>A-Z a-z 0-9 . _
+    /// -</c>.
+    /// </summary>
     string Name { get; }
 
-    /// <summary>When it runs.</summary>
+    /// <summary>Gets the schedule on which the job runs.</summary>
     JobSchedule Schedule { get; }
 
-    /// <summary>When a run that failed is tried again, and how long one may take.</summary>
+    /// <summary>Gets the retry policy and time limit for runs. The default is <see cref="JobRetry.Default"/>.</summary>
     JobRetry Retry => JobRetry.Default;
 
-    /// <summary>Runs once. An exception is a failed run: it is logged, kept as the job's last error, counted, and tried again (<see cref="Retry"/>).</summary>
+    /// <summary>
+    /// Runs the job once. If it throws, the run is counted as failed, logged, stored as the job's last error and
+    /// retried according to <see cref="Retry"/>.
+    /// </summary>
+    /// <param name="context">Provides the leadership, the ledger and progress reporting.</param>
+    /// <param name="stopping">
+    /// A token that is canceled when the leadership is ending or the run exceeds its time limit.
+    /// </param>
+    /// <returns><see cref="JobOutcome.Done"/>, or the result of <see cref="JobOutcome.Skipped"/>.</returns>
     Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping);
 }

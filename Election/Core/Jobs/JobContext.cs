@@ -2,15 +2,21 @@ using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
-/// <summary>What a running job is given.</summary>
+/// <summary>Provides a running job with its leadership, the election's ledger and progress reporting.</summary>
 public sealed class JobContext
 {
     private readonly Func<double, Task> _report;
 
-    /// <summary>Made by the leader for each run, and by the tests of a job.</summary>
-    /// <param name="leadership">The leadership under which the job runs. In a test: of a <see cref="Candidate"/> on an <c>InProcessStore</c>.</param>
-    /// <param name="ledger">Where the election lives.</param>
-    /// <param name="report">Takes the progress; null for nobody.</param>
+    /// <summary>
+    /// Initializes a new instance. The leader creates one for each run, and a test can create one to call a job
+    /// directly.
+    /// </summary>
+    /// <param name="leadership">
+    /// The leadership under which the job runs. A test can obtain one from a <see cref="Candidate"/> on an
+    /// <c>InProcessStore</c>.
+    /// </param>
+    /// <param name="ledger">The ledger of the election.</param>
+    /// <param name="report">Receives progress reports, or null to discard them.</param>
     public JobContext(Leadership leadership, ILedger ledger, Func<double, Task>? report = null)
     {
         ArgumentNullException.ThrowIfNull(leadership);
@@ -20,16 +26,21 @@ public sealed class JobContext
         _report = report ?? (static _ => Task.CompletedTask);
     }
 
-    /// <summary>The leadership under which the job runs; its token belongs to every write.</summary>
+    /// <summary>Gets the leadership under which the job runs. Pass its fencing token with every write.</summary>
     public Leadership Leadership { get; }
 
-    /// <summary>The term to write under.</summary>
+    /// <summary>Gets the term to pass to fenced writes.</summary>
     public Term Term => Leadership.Term;
 
-    /// <summary>Where the election lives: for what a job has to tell its next run, on whichever node.</summary>
+    /// <summary>
+    /// Gets the election's fenced key-value state, in which a job can keep data for its next run on any node.
+    /// </summary>
     public ILedger Ledger { get; }
 
-    /// <summary>Says how far the job is, 0 to 1. Shown to people; written at most once a second.</summary>
+    /// <summary>
+    /// Reports the job's progress for display. Progress is written to the store at most once per second.
+    /// </summary>
+    /// <param name="progress">The completed fraction, from 0 to 1. Other values are clamped to that range.</param>
     public Task ReportAsync(double progress)
     {
         using var detached = CallerContext.Leave();

@@ -7,7 +7,9 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
 {
     private readonly Wake _wake = new(clock, slice);
 
-    /// <summary>Runs until the leader stops its work. It then returns without an exception, which would delay every handover.</summary>
+    /// <summary>
+    /// Runs until the leader stops its work, and then returns normally, because throwing would delay every handover.
+    /// </summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         foreach (var plan in plans)
@@ -50,7 +52,9 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
         return true;
     }
 
-    /// <summary>A job waits for those before it to succeed, unless its run was requested.</summary>
+    /// <summary>
+    /// Returns the jobs that may run. A job waits for those before it to succeed, unless its run was requested.
+    /// </summary>
     private IEnumerable<JobPlan> Runnable()
     {
         var isBlocked = false;

@@ -2,13 +2,18 @@ using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
-/// <summary>One job under one term: when it is due, and what its runs leave for the next leader.</summary>
+/// <summary>Schedules one job during one term, and records its runs for the next leader.</summary>
 internal sealed class JobPlan
 {
-    /// <summary>A job that was interrupted so often in a row may be what ends its leaders: it waits as if it had failed.</summary>
+    /// <summary>
+    /// A job that is interrupted this many times in a row may be crashing its leaders, so it backs off as if it had
+    /// failed.
+    /// </summary>
     private const int Suspicious = 3;
 
-    /// <summary>A wall clock may be set while a job waits for its hour.</summary>
+    /// <summary>
+    /// The wall clock is rechecked this often, because it may be adjusted while a job waits for its cron occurrence.
+    /// </summary>
     private static readonly TimeSpan LongestBelief = TimeSpan.FromMinutes(1);
 
     private readonly JobRun _run;
@@ -39,16 +44,17 @@ internal sealed class JobPlan
         PlanFromState();
     }
 
-    /// <summary>Called when a run begins; must not block.</summary>
+    /// <summary>Called when a run starts. Must not block.</summary>
     public Action<Leadership> Begins { get; init; } = static _ => { };
 
-    /// <summary>Its name.</summary>
     public string Name => _run.Name;
 
-    /// <summary>Whether it has to succeed only once.</summary>
+    /// <summary>Whether the job has to succeed only once.</summary>
     public bool RunsOnce => _schedule.Version is not null;
 
-    /// <summary>Whether it runs once and has neither succeeded nor been skipped, so that later jobs of its lane must wait.</summary>
+    /// <summary>
+    /// Whether this is a run-once job that has neither succeeded nor been skipped, so later jobs in its lane must wait.
+    /// </summary>
     public bool BlocksLaterJobs => RunsOnce && !HasSucceeded && !_state.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal);
 
     /// <summary>Whether a run was requested regardless of the schedule.</summary>
@@ -57,20 +63,25 @@ internal sealed class JobPlan
     /// <summary>When to check the schedule for a change, as a timestamp.</summary>
     public long PollAt => _run.Settings.PollAt;
 
-    /// <summary>When to ask again whether it is due, as a timestamp; <see cref="long.MaxValue"/> when nothing is planned.</summary>
+    /// <summary>
+    /// The timestamp at which to check again whether the job is due, or <see cref="long.MaxValue"/> if no run is
+    /// planned.
+    /// </summary>
     public long DueAt { get; private set; }
 
     private JobRetry Policy => _run.Settings.Retry;
 
     private bool HasSucceeded => _schedule.Version is { } version && _versions.Contains(version);
 
-    /// <summary>A job that runs once is due under every new leader, whatever its policy.</summary>
+    /// <summary>A run-once job is due under every new leader, regardless of its retry policy.</summary>
     private bool RepeatsInterruptedRuns => Policy.MostTimes != 0 || RunsOnce;
 
-    /// <summary>Has it run now, whatever its schedule says.</summary>
+    /// <summary>Requests an immediate run, regardless of the schedule.</summary>
     public void AskFor() => _isAskedFor = true;
 
-    /// <summary>Whether its time has come. Of a time of the day it is asked each minute.</summary>
+    /// <summary>
+    /// Returns whether the job is due. A cron occurrence is checked against the wall clock at least once per minute.
+    /// </summary>
     public bool IsDue()
     {
         if (_isAskedFor)
@@ -84,8 +95,9 @@ internal sealed class JobPlan
     }
 
     /// <summary>
-    /// Writes down what no run will say soon: its next hour, so that a later leader makes up for it if nobody leads then, and that it does
-    /// not run any more.
+    /// Persists the state if no run is about to do so. It records the next cron occurrence, so that a later leader
+    /// catches up if there is no leader at that time, and any correction, such as that an interrupted run is no longer
+    /// running.
     /// </summary>
     public async Task BeginAsync(CancellationToken stopping)
     {
@@ -151,7 +163,7 @@ internal sealed class JobPlan
         }
     }
 
-    /// <summary>What the run left; <see cref="DueAt"/> is that of the next one.</summary>
+    /// <summary>Returns the state after a run. <see cref="DueAt"/> must already refer to the next run.</summary>
     private JobState After(JobState running, JobEnd end, JobSchedule schedule)
     {
         var next = _hour ?? WallOf(DueAt);
@@ -181,7 +193,7 @@ internal sealed class JobPlan
     {
         (DueAt, _hour) = next;
         _regularAt = next.At;
-        // A service has nothing to return for while its node leads.
+        // A service should not return while its node leads, so a return backs off like a failure.
         if (outcome != JobRun.Failed && !(outcome == JobRun.Done && _schedule.IsWhileLeading))
             _failures = 0;
         else
@@ -208,7 +220,7 @@ internal sealed class JobPlan
         if (_state.Interrupted == 0 || !RepeatsInterruptedRuns)
             return;
         var again = _state.Interrupted < Suspicious ? _clock.GetTimestamp() : Retry(_state.Interrupted - Suspicious + 1);
-        // A job that runs once has no later occurrence to wait for.
+        // A run-once job has no later occurrence to wait for.
         if (again == long.MaxValue && RunsOnce)
             again = _clock.After(Policy.LongestPause);
         if (again < _regularAt)
@@ -217,29 +229,32 @@ internal sealed class JobPlan
 
     private long Retry(int failures) => Policy.PauseAfter(failures) is { } pause ? _clock.After(pause) : long.MaxValue;
 
-    /// <summary>By the schedule alone, from what the last leader left.</summary>
+    /// <summary>
+    /// Computes the next regular run from the schedule and the previous leader's state, ignoring retries.
+    /// </summary>
     private (long At, DateTimeOffset? Hour) Regular(JobSchedule schedule)
     {
         var now = _clock.GetUtcNow();
-        // Of an interrupted run it is when that was interrupted.
+        // After an interrupted run, NextRun holds the time of the interruption rather than a planned time.
         var planned = _state.Interrupted == 0 && _state.Schedule == schedule.ToString() ? _state.NextRun : null;
         var after = _state.Interrupted > 0 && !RepeatsInterruptedRuns && _state.Schedule == schedule.ToString() ? _state.LastRun ?? now : now;
         if (schedule.Expression is not null)
             return (planned ?? schedule.NextAfter(after)) is { } hour ? (AtHour(hour), hour) : (long.MaxValue, null);
-        // What was skipped may be possible here.
+        // A job that another leader skipped may be able to run on this node.
         if (_state.State is not ("waiting" or "failed"))
             planned = null;
         if (schedule.Period is not { } period)
             return (_state.Interrupted == 0 ? _clock.GetTimestamp() : long.MaxValue, null);
         if ((planned ?? _state.LastRun + period) is not { } due)
             return (_clock.GetTimestamp(), null);
-        // One in the far future (another node's clock is ahead) costs at most one period.
+        // A due time far in the future, written by a node whose clock is ahead, delays the job by at most one period.
         return (_clock.After(due < now ? TimeSpan.Zero : due - now > period ? period : due - now), null);
     }
 
     /// <summary>
-    /// A period counts from when the run was due, so that lateness does not add up. One that began later than half a period
-    /// counts from there: two runs are never closer to each other than that.
+    /// Computes the next run. A period is measured from when the run was due, so delays do not accumulate. If a run
+    /// started more than half a period late, it is measured from that start, so runs are never less than half a period
+    /// apart.
     /// </summary>
     private (long At, DateTimeOffset? Hour) NextAfter(JobSchedule schedule, long startedAt, DateTimeOffset now)
     {
@@ -247,7 +262,7 @@ internal sealed class JobPlan
             return schedule.NextAfter(now) is { } hour ? (AtHour(hour), hour) : (long.MaxValue, null);
         if (schedule.Period is not { } period)
             return (long.MaxValue, null);
-        // Tried again, made up for or asked for, it runs once more, and its schedule stays.
+        // A retry, catch-up or requested run is an extra run and does not shift the schedule.
         if (startedAt < _regularAt)
             return (_regularAt, null);
         var length = period.ToTicksOf(_clock);
@@ -264,7 +279,10 @@ internal sealed class JobPlan
         ? null
         : _clock.GetUtcNow() + TimeSpan.FromSeconds((timestamp - _clock.GetTimestamp()) / (double)_clock.TimestampFrequency);
 
-    /// <summary>Its leader did not live to write how it ended. A service that ran for long was not what ended it.</summary>
+    /// <summary>
+    /// Marks a run as interrupted because its leader stopped before recording the result. The count restarts for a
+    /// service that ran for a long time, which is unlikely to have caused the crash.
+    /// </summary>
     private void TakeAsInterrupted()
     {
         var ranForLong = _schedule.IsWhileLeading && _clock.GetUtcNow() - _state.LastRun > Policy.LongestPause;
@@ -291,7 +309,7 @@ internal sealed class JobPlan
         _runs.RemoveRange(0, Math.Max(0, _runs.Count - PastRun.Kept));
     }
 
-    /// <summary>A message may quote all that it complains of, and a ledger has no room for that.</summary>
+    /// <summary>Truncates an error message, which may quote its entire input, so that it fits in the ledger.</summary>
     private static string Cut(string message, int longest)
     {
         var text = message.ReplaceLineEndings(" ");

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Jobs;
 
-/// <summary>One job on this node: its runs, one after the other.</summary>
+/// <summary>Executes the runs of one job on this node, one at a time.</summary>
 internal sealed class JobRun(
     ILeaderJob job,
     ILedger ledger,
@@ -18,7 +18,7 @@ internal sealed class JobRun(
     public const string Stopped = "stopped";
     public const string Failed = "failed";
 
-    // Work that ignores its tokens may outlive its term: the same job must not run twice in this process.
+    // Work that ignores its tokens may outlive its term, and the same job must never run concurrently in this process.
     private readonly SemaphoreSlim _one = new(1);
 
     public ILeaderJob Job => job;
@@ -29,17 +29,19 @@ internal sealed class JobRun(
 
     public bool IsRunning => _one.CurrentCount == 0;
 
-    /// <summary>How many runs have begun on this node.</summary>
+    /// <summary>The number of runs that have started on this node.</summary>
     public int Begun { get; private set; }
 
-    /// <summary>Called with the number of a run and the state that it has left, once that is written.</summary>
+    /// <summary>Raised with the number of a run and its resulting state, after that state is written.</summary>
     public event Action<int, JobState>? Left;
 
     public void Tell(JobState state) => Left?.Invoke(Begun, state);
 
     public void Dispose() => _one.Dispose();
 
-    /// <summary>Waits until no run is left of an earlier term, and holds others off until it is called back.</summary>
+    /// <summary>
+    /// Waits until no run from an earlier term is active, and blocks other runs until the returned action is invoked.
+    /// </summary>
     public async Task<Action> EnterAsync(CancellationToken stopping)
     {
         await _one.WaitAsync(stopping);
@@ -47,12 +49,12 @@ internal sealed class JobRun(
         return () => _one.Release();
     }
 
-    /// <summary>Runs the job once, and answers how that ended.</summary>
+    /// <summary>Runs the job once and returns the result.</summary>
     public async Task<JobEnd> RunAsync(Leadership leadership, Func<double, Task> report, CancellationToken stopping)
     {
         var startedAt = clock.GetTimestamp();
         telemetry.JobBegins(Name);
-        // All that a service does would belong to one trace, of days.
+        // A service gets no span, because all of its work would end up in one trace that lasts for days.
         using var span = Settings.Schedule.IsWhileLeading ? null : telemetry.StartJob(Name, leadership.Token);
         var limit = Settings.Retry.TimeLimit;
         using var late = limit is { } longest ? new CancellationTokenSource(longest.ForTimer(), clock) : null;
@@ -63,7 +65,7 @@ internal sealed class JobRun(
             var outcome = JobOutcome.Done;
             await threads.StartApart(async () =>
             {
-                // The state of the run may have taken its time to be written, and the thread its time to begin.
+                // Check again, because writing the state and starting the thread may have taken a long time.
                 if (stopping.IsCancellationRequested || !leadership.IsTrusted)
                     throw new OperationCanceledException(stopping);
                 outcome = await job.RunAsync(new JobContext(leadership, ledger, report), told);
@@ -77,7 +79,7 @@ internal sealed class JobRun(
         catch (Exception exception)
         {
             var trouble = exception is OperationCanceledException && late?.IsCancellationRequested == true
-                ? new TimeoutException(FormattableString.Invariant($"it did not end within {limit!.Value.TotalSeconds:0.###} s, its time limit"), exception)
+                ? new TimeoutException(FormattableString.Invariant($"The run exceeded its time limit of {limit!.Value.TotalSeconds:0.###} s."), exception)
                 : exception;
             ElectionLog.JobFailed(logger, Name, leadership.Term.Election, leadership.Token, trouble);
             ElectionTelemetry.Fail(span, trouble);
@@ -98,7 +100,7 @@ internal sealed class JobRun(
     }
 }
 
-/// <param name="Outcome">One of <see cref="JobRun"/>'s.</param>
-/// <param name="Took">How long it took.</param>
-/// <param name="Text">Why it was skipped, or its error.</param>
+/// <param name="Outcome">One of the outcome constants of <see cref="JobRun"/>.</param>
+/// <param name="Took">The duration of the run.</param>
+/// <param name="Text">The skip reason or error message.</param>
 internal readonly record struct JobEnd(string Outcome, TimeSpan Took, string? Text);

@@ -2,28 +2,34 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Runs an election's jobs while this node leads: first those that run once, in the order of their registration, then the others concurrently.</summary>
+/// <summary>
+/// Runs an election's jobs while this node leads: first the run-once jobs in registration order, then the others
+/// concurrently.
+/// </summary>
 internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
 {
     private volatile IReadOnlyList<JobLane> _lanes = [];
     private volatile Leadership? _held;
 
-    /// <summary>Called when a run begins, or when none is due and all are planned. Must not block.</summary>
+    /// <summary>Called when a run starts, or when all jobs are scheduled and none is due. Must not block.</summary>
     public Action<Leadership> Begins { get; init; } = static _ => { };
 
     /// <summary>Restricts the jobs until the host has started. Null admits all.</summary>
     public JobAdmission? Admission { get; set; }
 
-    /// <summary>In the order of their registration.</summary>
+    /// <summary>All jobs in registration order.</summary>
     public IReadOnlyList<JobRun> All => jobs;
 
     /// <summary>The clock by which jobs are due.</summary>
     public TimeProvider Clock => clock;
 
-    /// <summary>Requests a run, which follows the current one if the job is running. Returns false if this node does not lead, is resigning or has no such job.</summary>
+    /// <summary>
+    /// Requests a run, which follows the current one if the job is running. Returns false if this node does not lead,
+    /// is resigning or has no such job.
+    /// </summary>
     public bool TryRun(string job) => _held is { ToldToStopBecause: null } && _lanes.Any(lane => lane.TryRun(job));
 
-    /// <summary>Null if no job has that name.</summary>
+    /// <summary>Returns the job with that name, or null if there is none.</summary>
     public JobRun? RunOf(string job) => jobs.FirstOrDefault(j => j.Name == job);
 
     public async Task RunAsync(Leadership leadership)
@@ -43,7 +49,7 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
         using var subscription = Admission?.OnChange(once.Interrupt);
         while (true)
         {
-            // Read before the jobs that run once catch up, so that none of them is overtaken.
+            // Read the admission before the run-once jobs catch up, so that no other job starts ahead of them.
             var admitsAll = Admission?.AdmitsAll != false;
             var admitted = waiting.FindAll(w => Admission?.Admits(w.Name) != false);
             await once.CatchUpAsync(stopping);
@@ -62,7 +68,9 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
     private JobPlan PlanOf(JobRun job, Leadership leadership, IReadOnlyDictionary<string, string> entries) =>
         new(job, new JobNotes(job.Name, leadership, ledger, clock, retryPeriod, logger), leadership, JobRecord.From(entries, job.Name), clock) { Begins = Begins };
 
-    /// <summary>Without the records a job that runs once would be repeated, so this waits for the store as long as the term lasts.</summary>
+    /// <summary>
+    /// Reads the job records, retrying for as long as the term lasts. Without them, a run-once job would be repeated.
+    /// </summary>
     private async Task<IReadOnlyDictionary<string, string>> ReadAsync(string election, CancellationToken stopping)
     {
         while (true)
@@ -73,7 +81,7 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
             }
             catch (Exception) when (!stopping.IsCancellationRequested)
             {
-                // The candidate logs the outage, and the term ends if it lasts.
+                // The candidate logs the outage, and the term ends if the outage persists.
                 await Task.Delay(retryPeriod, clock, stopping);
             }
         }

@@ -3,7 +3,10 @@ using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
 
-/// <summary>What a leader does about migrations: it starts them if no caller has, resigns if they fail, and mirrors their success. A handover never waits for this.</summary>
+/// <summary>
+/// Handles migrations on the leader: starts them if no caller has, resigns if they fail, and mirrors their success to
+/// the main ledger. A handover never waits for it.
+/// </summary>
 internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
@@ -40,11 +43,13 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
         }
     }
 
-    /// <summary>On a first deployment all candidates have the same migrations, so a change of leader would not help.</summary>
+    /// <summary>
+    /// On a first deployment all candidates have the same migrations, so a change of leader would not help.
+    /// </summary>
     private async Task<bool> ShouldYieldAsync(CancellationToken cancellationToken) =>
         (await migrator.Reader.ReadAsync(null, cancellationToken)).Job.Versions is { Count: > 0 } versions && !versions.Contains(migrator.Version);
 
-    /// <summary>The migrator keeps retrying meanwhile.</summary>
+    /// <summary>Yields leadership until the migrator, which keeps retrying, succeeds.</summary>
     private async Task YieldAsync()
     {
         using var recovered = new CancellationTokenSource();
@@ -52,7 +57,10 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
         await recovered.CancelAsync();
     }
 
-    /// <summary>Nodes of earlier releases read only the main ledger. Without the mirror they repeat the migrations, which is safe, so a failure is only logged.</summary>
+    /// <summary>
+    /// Nodes of earlier releases read only the main ledger. Without the mirror they repeat the migrations, which is
+    /// safe, so a failure is only logged.
+    /// </summary>
     private Task MirrorAsync(Leadership held, MigrationRecord record)
     {
         if (record.Main.State is { State: "done" } mirrored && mirrored.DoneVersion == migrator.Version)

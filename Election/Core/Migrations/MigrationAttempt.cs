@@ -3,7 +3,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
 
-/// <summary>One attempt to migrate: acquires the migration lease, runs the steps, records the result and releases the lease.</summary>
+/// <summary>
+/// One attempt to migrate: acquires the migration lease, runs the steps, records the result and releases the lease.
+/// </summary>
 /// <param name="migrator">The owner of the job.</param>
 /// <param name="isShared">Whether a record shows a run by another node that makes this attempt unnecessary.</param>
 /// <param name="repeatsAll">Whether versioned steps that have succeeded run again.</param>
@@ -40,7 +42,7 @@ internal sealed class MigrationAttempt(Migrator migrator, Func<MigrationRecord, 
 
     private async Task MigrateAsync(Leadership held)
     {
-        // The candidate campaigns again if it loses the lease, but the next attempt belongs after a back-off.
+        // The candidate campaigns again if it loses the lease, but a new attempt must wait for the backoff.
         if (Interlocked.Exchange(ref _hasLease, 1) == 1)
             return;
         const string Interrupted = "the migration lease was lost";

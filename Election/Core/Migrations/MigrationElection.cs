@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Migrations;
 
-/// <summary>The second election, in the same store, whose lease a process holds while it migrates.</summary>
+/// <summary>A secondary election in the same store, whose lease a process holds while it migrates.</summary>
 /// <param name="name">The name of this election.</param>
 /// <param name="node">The candidate in the main election.</param>
 /// <param name="options">The options of that candidate.</param>
@@ -16,7 +16,10 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
 
     public string Name => name;
 
-    /// <summary>Derives the name. If it would be too long, or the application has an election of that name, it gets a hash.</summary>
+    /// <summary>
+    /// Derives the name of the migration election. A hash is added if the name would be too long or is already used by
+    /// the application.
+    /// </summary>
     public static string NameOf(string election, Func<string, bool>? isTaken = null)
     {
         if (election.Length + Suffix.Length <= LongestName && isTaken?.Invoke(election + Suffix) != true)
@@ -25,7 +28,7 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
         return election[..Math.Min(election.Length, LongestName - ending.Length)] + ending;
     }
 
-    /// <summary>A candidate for one attempt. It has none of the application's callbacks, work or priority.</summary>
+    /// <summary>Creates a candidate for one attempt, without the application's callbacks, work or priority.</summary>
     public Candidate NewCandidate()
     {
         var context = node.Context;
@@ -46,7 +49,10 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
         return new Candidate(name, context.Store, own, new WarningsOnly(context.Logger), context.Clock, context.Threads, context.Random, CandidatePurpose.Migrations);
     }
 
-    /// <summary>A second "became leader" in the log would read like a change of leader.</summary>
+    /// <summary>
+    /// Suppresses informational messages, because a second "became leader" in the log would look like a change of
+    /// leader.
+    /// </summary>
     private sealed class WarningsOnly(ILogger logger) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)

@@ -4,7 +4,7 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Migrations;
 
-/// <summary>The job <c>migrations</c>: all steps of an election, in order.</summary>
+/// <summary>The <c>migrations</c> job, which runs all migration steps of an election in order.</summary>
 internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeaderJob
 {
     public const string JobName = "migrations";
@@ -16,7 +16,7 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
         ? only.Version
         : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', steps.Select(step => step.Version)))), 0, 16));
 
-    /// <summary><see cref="Migrator"/> retries, because it releases the lease in between.</summary>
+    /// <summary><see cref="Migrator"/> handles retries, because it releases the lease between attempts.</summary>
     public JobRetry Retry => JobRetry.Never;
 
     public string Version => Schedule.Version!;
@@ -24,7 +24,9 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
     /// <summary>Why no step can run in this process, or null.</summary>
     public string? SkipReason => steps.All(step => step.SkipReason is not null) ? steps[0].SkipReason : null;
 
-    /// <summary>What the next run begins with, and whether it repeats versioned steps that have succeeded.</summary>
+    /// <summary>
+    /// The record that the next run starts from, and whether that run repeats versioned steps that have succeeded.
+    /// </summary>
     public (MigrationRecord Record, bool RepeatsAll) NextRun { get; set; }
 
     /// <summary>True if nothing is pending, false if something is, and null if only a run can show it.</summary>
@@ -60,7 +62,10 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
         return JobOutcome.Done;
     }
 
-    /// <summary>Earlier releases had one step and recorded only its version. Among several steps, only an unambiguous match inherits that success.</summary>
+    /// <summary>
+    /// Earlier releases had one step and recorded only its version. Among several steps, only an unambiguous match
+    /// inherits that success.
+    /// </summary>
     private bool HasSucceeded(IMigrationStep step, MigrationRecord record) =>
         record.Steps.Contains(IdOf(step)) || (steps.Count == 1
             ? record.Job.Versions.Contains(step.Version)

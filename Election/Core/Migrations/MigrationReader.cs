@@ -8,7 +8,7 @@ namespace AspireElection.Migrations;
 /// <param name="context">The context of the main election.</param>
 /// <param name="migrationElection">The name of the migration election.</param>
 /// <param name="version">The version of this build's migrations.</param>
-/// <param name="database">Null if the store has no database that this node may create.</param>
+/// <param name="database">The store, or null if it has no database that this node may create.</param>
 internal sealed class MigrationReader(ElectionContext context, string migrationElection, string version, IDatabaseStore? database)
 {
     private readonly TaskCompletionSource _recorded = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -55,7 +55,7 @@ internal sealed class MigrationReader(ElectionContext context, string migrationE
             return await ReadOnceAsync();
         }
 
-        // The bound is for a store that ignores its token.
+        // The timeout protects against a store that ignores its cancellation token.
         Task<MigrationRecord> ReadOnceAsync() =>
             MigrationRecord.ReadAsync(context.Store, context.Election, migrationElection, holdsLease, cancellationToken)
                 .WaitAsync(context.Times.Lease + RequestBound.Longest, context.Clock, cancellationToken);

@@ -4,8 +4,9 @@ using AspireElection.Timing;
 namespace AspireElection.Migrations;
 
 /// <summary>
-/// What is recorded about an election's migrations. Runs are recorded in the migration election's ledger, because their term would fence the leader out of the main one.
-/// The main ledger has the runs of earlier releases, and the successes that a leader mirrors for them.
+/// The recorded state of an election's migrations. Runs are recorded in the migration election's ledger, because their
+/// term would fence the leader out of the main ledger. The main ledger holds the runs of earlier releases and the
+/// successes that a leader mirrors for those releases.
 /// </summary>
 /// <param name="Main">The job in the main ledger.</param>
 /// <param name="Own">The job in the migration election's ledger.</param>
@@ -18,7 +19,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
 
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The newer of both records, with the versions of both.</summary>
+    /// <summary>The newer of the two records, with the versions of both.</summary>
     public JobRecord Job { get; } = (Own.State is null || Main.State?.LastRun > Own.State.LastRun ? Main : Own) with
     {
         Versions = JobRecord.Recent([.. Main.Versions, .. Own.Versions]),
@@ -31,13 +32,17 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     public bool HasSucceededSince(long term, string version) => Own.Runs.Any(run =>
         run.Term > term && run.Outcome == JobRun.Done && run.Version == version && (LastTerm != run.Term || Own.State?.State != "running"));
 
-    /// <summary>False if the migration election's ledger could not be read, so that <see cref="Own"/> is empty.</summary>
+    /// <summary>
+    /// False if the migration election's ledger could not be read, so that <see cref="Own"/> is empty.
+    /// </summary>
     public bool IsComplete { get; private init; }
 
     /// <param name="ledger">The store.</param>
     /// <param name="election">The main election.</param>
     /// <param name="migrationElection">The migration election.</param>
-    /// <param name="holdsLease">Whether the caller holds the migration lease. The record is then always complete.</param>
+    /// <param name="holdsLease">
+    /// Whether the caller holds the migration lease. The record is then always complete.
+    /// </param>
     /// <param name="cancellationToken">Cancels the read.</param>
     public static async Task<MigrationRecord> ReadAsync(ILedger ledger, string election, string migrationElection, bool holdsLease, CancellationToken cancellationToken)
     {
@@ -45,12 +50,14 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         return From(main, holdsLease ? await ledger.ReadAsync(migrationElection, Key, cancellationToken) : await TryReadOwnAsync(ledger, migrationElection, cancellationToken));
     }
 
-    /// <summary>Completes the entries of the main ledger for <see cref="JobState.ReadAllAsync"/>.</summary>
+    /// <summary>
+    /// Combines the main ledger's entries with the migration ledger, for <see cref="JobState.ReadAllAsync"/>.
+    /// </summary>
     public static async Task<JobRecord> ReadForDisplayAsync(ILedger ledger, string election, IReadOnlyDictionary<string, string> entries, CancellationToken cancellationToken)
     {
         var main = JobRecord.From(entries, MigrationJob.JobName);
         var isListed = JobCatalog.From(entries)?.Jobs.ContainsKey(MigrationJob.JobName) == true;
-        // A read makes quorum peers create a Raft group, so it needs evidence that the election has migrations.
+        // A read makes quorum peers create a Raft group, so read only if the election is known to have migrations.
         if (ledger is ILeaseStore { Kind: "quorum" } && (main.IsSkipped || !isListed))
             return main;
         try
@@ -64,7 +71,10 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         }
     }
 
-    /// <summary>A quorum may be unable to read the ledger of an election until that has a leader, which this one usually lacks. The result is then null.</summary>
+    /// <summary>
+    /// Reads the migration ledger, or returns null if a quorum store cannot. A quorum may be unable to read a ledger
+    /// until its election has a leader, which the migration election usually lacks.
+    /// </summary>
     private static async Task<IReadOnlyDictionary<string, string>?> TryReadOwnAsync(ILedger ledger, string migrationElection, CancellationToken cancellationToken)
     {
         if (ledger is not ILeaseStore { Kind: "quorum" })

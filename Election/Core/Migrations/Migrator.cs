@@ -4,7 +4,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
 
-/// <summary>Migrates once per process, under the migration lease, and retries until that has succeeded or the candidate stops.</summary>
+/// <summary>
+/// Migrates once per process, under the migration lease, and retries until that has succeeded or the candidate stops.
+/// </summary>
 #pragma warning disable CA1001 // The token source has no timer, and late callers still read its token.
 internal sealed class Migrator
 #pragma warning restore CA1001
@@ -42,7 +44,10 @@ internal sealed class Migrator
 
     public string Version => _job.Version;
 
-    /// <summary>Completes when this build's version has succeeded on any node, at any time. The leader's other work waits for it.</summary>
+    /// <summary>
+    /// Completes when this build's version has succeeded on any node, at any time. The leader's other work waits for
+    /// it.
+    /// </summary>
     public Task Recorded => Reader.Recorded;
 
     /// <summary>Completes when this process knows the database to be up to date.</summary>
@@ -51,10 +56,13 @@ internal sealed class Migrator
     /// <summary>Whether an attempt of this process has failed.</summary>
     public bool HasFailed => _hasFailed;
 
-    /// <summary>Reads the record ahead of a failover. This also creates the store's database on a first start, without which no leader could be elected.</summary>
+    /// <summary>
+    /// Reads the record ahead of a failover. This also creates the store's database on a first start, without which no
+    /// leader could be elected.
+    /// </summary>
     public void Prepare() => _ = Apart.Start(() => _context.Threads.Start(() => Reader.ReadAsync(null, _stopping.Token)));
 
-    /// <summary>Begins to migrate, unless that has begun.</summary>
+    /// <summary>Starts migrating. Idempotent.</summary>
     public void Start()
     {
         lock (_gate)
@@ -65,8 +73,8 @@ internal sealed class Migrator
     }
 
     /// <summary>
-    /// Migrates for a caller that waits. The node does not campaign meanwhile, nor after a cancelled wait unless its version has succeeded before,
-    /// because it could not work as leader.
+    /// Migrates for a waiting caller. The node does not campaign during the wait, because it could not work as the
+    /// leader. After a canceled wait, it campaigns again only once its version has succeeded.
     /// </summary>
     /// <param name="mustCheckDatabase">False if a recorded success is enough.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the migrations.</param>
@@ -104,7 +112,10 @@ internal sealed class Migrator
         _succeeded.TrySetCanceled(_stopping.Token);
     }
 
-    /// <summary>The intervals between reads while another node migrates: short at first, because most runs have nothing to do.</summary>
+    /// <summary>
+    /// Creates the polling backoff used while another node migrates. It starts short, because most runs have nothing to
+    /// do.
+    /// </summary>
     public Backoff NewPolls() => new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
 
     /// <summary>Runs the steps and records the run, under the migration lease.</summary>
@@ -146,7 +157,7 @@ internal sealed class Migrator
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            // No caller may wait for a loop that has ended.
+            // Fail the waiters, which would otherwise wait forever for a loop that has ended.
             _succeeded.TrySetException(exception);
         }
     }
@@ -157,7 +168,7 @@ internal sealed class Migrator
         var record = await Reader.ReadAsync(log, stopping);
         if (!_runAgain.Task.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
             return;
-        // A run that began earlier proves nothing: the database may have been replaced since.
+        // A run that started earlier proves nothing, because the database may have been replaced since.
         var baseline = record.IsComplete ? record.LastTerm : long.MaxValue;
         var repeatsAll = false;
         for (var failures = 1; ; failures++)
@@ -185,8 +196,8 @@ internal sealed class Migrator
     }
 
     /// <summary>
-    /// With nothing pending, a node neither needs the lease nor waits for another build's migration. It runs nevertheless after a failed or interrupted run,
-    /// so that a rollback clears that state.
+    /// Returns true if nothing is pending, so that the node neither acquires the lease nor waits for another build's
+    /// migration. After a failed or interrupted run it returns false, so that a rollback clears that state.
     /// </summary>
     private async Task<bool> NeedsNoRunAsync(MigrationRecord record, WaitLog log, CancellationToken stopping)
     {

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace AspireElection;
 
-/// <summary>What a store needs to know of a candidate that stands in line. Safe for use by several threads.</summary>
+/// <summary>Describes a campaigning candidate to a store. This type is thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Candidacy
 {
@@ -13,13 +13,15 @@ public sealed class Candidacy
     private long _highestToken;
     private long _highestTokenOfOthers;
 
-    /// <summary>Stands in line.</summary>
-    /// <param name="election">The election's name.</param>
-    /// <param name="id">Who stands.</param>
-    /// <param name="leaseDuration">How long a silent leader keeps the seat.</param>
-    /// <param name="priority">Higher is preferred; ties go to the lower node id, compared ordinally.</param>
-    /// <param name="address">Absolute URL of the node, shown to others; null when it has none.</param>
-    /// <param name="renewNow">See <see cref="RenewNow"/>.</param>
+    /// <summary>Initializes a new instance.</summary>
+    /// <param name="election">The name of the election.</param>
+    /// <param name="id">The identity of the candidate.</param>
+    /// <param name="leaseDuration">How long an unresponsive leader keeps the lease.</param>
+    /// <param name="priority">
+    /// The priority. Higher values are preferred, and ties go to the lower node ID, compared ordinally.
+    /// </param>
+    /// <param name="address">The node's absolute URL, which is shown to other nodes, or null.</param>
+    /// <param name="renewNow">The action that <see cref="RenewNow"/> invokes.</param>
     public Candidacy(
         string election,
         CandidateId id,
@@ -36,62 +38,69 @@ public sealed class Candidacy
         _renewNow = renewNow;
     }
 
-    /// <summary>A candidate's own, without a delegate for each.</summary>
+    /// <summary>Used by <see cref="Candidate"/>. Passing the node avoids allocating a delegate per candidacy.</summary>
     internal Candidacy(string election, CandidateId id, TimeSpan leaseDuration, int priority, string? address, INode node)
         : this(election, id, leaseDuration, priority, address) => _node = node;
 
-    /// <summary>The election's name.</summary>
+    /// <summary>Gets the name of the election.</summary>
     public string Election { get; }
 
-    /// <summary>Who stands.</summary>
+    /// <summary>Gets the identity of the candidate.</summary>
     public CandidateId Id { get; }
 
-    /// <summary>How long a silent leader keeps the seat.</summary>
+    /// <summary>Gets how long an unresponsive leader keeps the lease.</summary>
     public TimeSpan LeaseDuration { get; }
 
-    /// <summary>Higher is preferred.</summary>
+    /// <summary>Gets the candidate's priority. Higher values are preferred.</summary>
     public int Priority { get; }
 
-    /// <summary>Absolute URL of the node, or null.</summary>
+    /// <summary>Gets the node's absolute URL, or null if it has none.</summary>
     public string? Address { get; }
 
-    /// <summary>How often the store looks where it cannot be told. At most the lease; default a fifth of it.</summary>
+    /// <summary>
+    /// Gets how often the store polls when notifications are unavailable. Must not exceed the lease duration. The
+    /// default is one fifth of the lease duration.
+    /// </summary>
     public TimeSpan RetryPeriod { get => field > TimeSpan.Zero ? field : LeaseDuration / 5; init; }
 
     /// <summary>See <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
     internal bool ReplacesDisconnected { get; init; }
 
-    /// <summary>Whether an unreleased lease must expire first, even if the store sees that its holder has disconnected.</summary>
+    /// <summary>
+    /// Whether an unreleased lease must expire first, even if the store sees that its holder has disconnected.
+    /// </summary>
     internal bool WaitsForExpiry { get; init; }
 
     /// <summary>Whether this is a request for the migration lease of another election.</summary>
     internal bool IsForMigrations { get; init; }
 
-    /// <summary>The highest token that this candidate has seen of any term, 0 before the first.</summary>
+    /// <summary>Gets the highest fencing token that this candidate has seen, or 0 if it has seen none.</summary>
     public long HighestToken => Interlocked.Read(ref _highestToken);
 
     /// <summary>
-    /// The same without this candidate's own terms. A leader that gives its place back may name its successor (etcd): that term is
-    /// known to everybody, the successor among them, before it leads, and has to be above all others but not above itself.
+    /// The highest token seen, excluding this candidate's own terms. On etcd, a releasing leader may name its
+    /// successor, which then sees its own term before it leads. That term must exceed all others, but not itself.
     /// </summary>
     internal long HighestTokenOfOthers => Interlocked.Read(ref _highestTokenOfOthers);
 
-    /// <summary>
-    /// The last that was seen of the seat. A store that lost its word (wiped, restored, promoted) hands out a seat
-    /// that somebody still trusts in; a candidate therefore takes no seat before <see cref="Sighting.EndsAt"/> of a
-    /// term that it knows, unless the store shows the release of that very term.
-    /// </summary>
+    /// <summary>Gets the last observation of a held or released lease, or null if there is none.</summary>
+    /// <remarks>
+    /// A store that lost acknowledged writes (it was flushed, restored or failed over) may offer a lease that a leader
+    /// still relies on. A candidate therefore acquires no lease before the <see cref="Sighting.EndsAt"/> of a known
+    /// term, unless the store shows that this exact term was released.
+    /// </remarks>
     public Sighting? LastSeen => Volatile.Read(ref _lastSeen);
 
-    /// <summary>
-    /// The terms of others that this candidate was told of, released ones among them. A store takes no seat before the
-    /// <see cref="Sighting.EndsAt"/> of one that it does not remember: it lost its data, and somebody may still trust in that term.
-    /// </summary>
+    /// <summary>Gets the observed terms of other candidates, including released ones.</summary>
+    /// <remarks>
+    /// If a store has no record of one of these terms, it has lost data and that term's leader may still be working.
+    /// The store must not acquire the lease before that term's <see cref="Sighting.EndsAt"/>.
+    /// </remarks>
     public IReadOnlyList<Sighting> KnownTerms => Volatile.Read(ref _known);
 
     /// <summary>
-    /// Keeps what was seen of the seat. A seat that is free without a release is what a wiped store shows: it says
-    /// nothing about the term that was seen before, which is kept.
+    /// Records an observation of the lease. A lease that is free without having been released may be the result of data
+    /// loss, so it does not replace the previous observation.
     /// </summary>
     public void Saw(Sighting sighting)
     {
@@ -106,7 +115,7 @@ public sealed class Candidacy
         SeenTerms.Add(ref _known, sighting);
     }
 
-    /// <summary>Keeps terms that this node was told of before it stood.</summary>
+    /// <summary>Adds the terms that this node observed before it started campaigning.</summary>
     internal void Remember(IReadOnlyList<Sighting> known)
     {
         foreach (var term in known)
@@ -114,8 +123,9 @@ public sealed class Candidacy
     }
 
     /// <summary>
-    /// Those of the known terms that somebody may still trust in. One's own past terms are not among them: who asks for the seat has stopped leading.
-    /// Nor is a foreign leader, which has no incarnation, and no token by which a store could remember it.
+    /// Returns the known terms whose leaders may still be working. This excludes the candidate's own past terms,
+    /// because it has stepped down, and leases written by other applications, which have no incarnation and no token
+    /// that a store could recognize.
     /// </summary>
     internal IEnumerable<Sighting> TrustedTerms(TimeProvider clock)
     {
@@ -124,25 +134,28 @@ public sealed class Candidacy
     }
 
     /// <summary>
-    /// Until when a seat may not be taken although the store shows it as free: the store lost a term, or never heard of it, that somebody may
-    /// still trust in. The least value where there is none. Of a term that the store remembers it knows the end, whoever was given the seat since;
-    /// that a later one was released says nothing of those before the loss.
+    /// Returns the timestamp before which a free lease must not be acquired, because the store has no record of a term
+    /// whose leader may still be working. Returns <see cref="long.MinValue"/> if there is no such term.
     /// </summary>
-    /// <param name="clock">Of the timestamps.</param>
-    /// <param name="remembers">Whether the store remembers the term of a token.</param>
+    /// <remarks>
+    /// The store knows when a term that it remembers has ended. The release of a later term says nothing about the
+    /// terms from before the data loss.
+    /// </remarks>
+    /// <param name="clock">The clock of the timestamps.</param>
+    /// <param name="remembers">Returns whether the store has a record of the term with the given token.</param>
     internal long LostUntil(TimeProvider clock, Func<long, bool> remembers) =>
         TrustedTerms(clock).Where(k => !remembers(k.Leader!.Term)).Max(k => (long?)k.EndsAt) ?? long.MinValue;
 
     /// <summary>
-    /// The oldest term of another that may still be trusted in, and until when; 0 where there is none. A store that remembers it remembers
-    /// all that came after it.
+    /// Returns the token and expiry of the oldest term whose leader may still be working, or token 0 if there is none.
+    /// A store that remembers this term also remembers all later ones.
     /// </summary>
     internal (long Term, long Until) OldestAlive(TimeProvider clock) =>
         TrustedTerms(clock).MinBy(k => k.Leader!.Term) is { } oldest
             ? (oldest.Leader!.Term, oldest.EndsAt)
             : (0, long.MinValue);
 
-    /// <summary>Keeps a token that was seen.</summary>
+    /// <summary>Records an observed fencing token, so that the next term gets a higher one.</summary>
     public void SawToken(long token)
     {
         Raise(ref _highestToken, token);
@@ -150,9 +163,9 @@ public sealed class Candidacy
     }
 
     /// <summary>
-    /// A store calls this when it has reason to doubt the term that it granted (the connection broke or came back, the
-    /// server ended the session): the candidate renews at once, and the answer decides. Never blocks, may be called
-    /// from any thread.
+    /// Makes the candidate renew immediately to verify its lease. A store calls this when the term may have been lost,
+    /// for example after a disconnect, a reconnect or the end of a session. It never blocks and can be called from any
+    /// thread.
     /// </summary>
     public void RenewNow()
     {
@@ -161,19 +174,22 @@ public sealed class Candidacy
     }
 
     /// <summary>
-    /// The connection with which a term ends has closed: trust in it ends before this returns, whatever else is under way. From any thread.
+    /// Reports that the connection that holds a term has closed. The trust window is closed before this method returns.
+    /// It can be called from any thread.
     /// </summary>
     internal void Disconnected(Term term)
     {
         _node?.Disconnected(term);
-        // A grant that is still on its way has begun no term yet.
+        // If the grant is still in flight, there is no leadership to end yet, so it must be verified by a renewal.
         RenewNow();
     }
 
-    /// <summary>The connection of the leader in this term has closed. Whether this candidate may replace it at once.</summary>
+    /// <summary>Returns whether this candidate may immediately replace a leader whose connection has closed.</summary>
     internal bool MayReplace(Leader leader) => _node?.MayReplace(leader) ?? true;
 
-    /// <summary>Nobody sees whether the leader's connection is open, so its lease decides.</summary>
+    /// <summary>
+    /// Reports that the leader's connection cannot be monitored, so a failover must wait for its lease to expire.
+    /// </summary>
     internal void CannotReplace(string trouble) => _node?.CannotReplace(trouble);
 
     private static void Raise(ref long highest, long token)

@@ -3,10 +3,12 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace AspireElection.Stores;
 
-/// <summary>JSON out of a store, where it may be half written, damaged, or somebody else's.</summary>
+/// <summary>
+/// Parses JSON read from a store, which may be incomplete, corrupt or written by another application.
+/// </summary>
 internal static class ForeignJson
 {
-    /// <summary>Null for what is not of that shape.</summary>
+    /// <summary>Returns null if the text is not valid JSON for the type.</summary>
     public static T? Parse<T>(string text, JsonTypeInfo<T> shape)
         where T : class
     {

@@ -5,27 +5,31 @@ using System.Text;
 namespace AspireElection.Stores;
 
 /// <summary>
-/// Text out of a store, where others write, too. It goes on into terminals, logs and pages, and has to stay text there: what begins a new line,
-/// steers a terminal or turns the direction of writing is shown as its number, such as <c>\u202e</c>.
+/// Sanitizes text read from a store, which other applications can also write, for terminals, logs and pages. Line
+/// breaks, control characters and bidirectional overrides are escaped, for example as <c>\u202e</c>.
 /// </summary>
 internal static class ForeignText
 {
     private const int Longest = 500;
 
-    /// <summary>One line of at most so many characters.</summary>
+    /// <summary>Returns the text as one line, truncated to the maximum length.</summary>
     [return: NotNullIfNotNull(nameof(text))]
     public static string? Line(string? text, int longest = Longest) => Shown(text, longest, keepLines: false);
 
-    /// <summary>The same with its line ends: an error has some.</summary>
+    /// <summary>
+    /// Returns the text truncated to the maximum length, keeping line breaks and tabs, as error messages need.
+    /// </summary>
     [return: NotNullIfNotNull(nameof(text))]
     public static string? Lines(string? text, int longest) => Shown(text, longest, keepLines: true);
 
-    /// <summary>What somebody gave where a name is expected. It may be a whole connection string, with its password: that is not repeated.</summary>
-    public static string Name(string text) => ElectionOptionsValidator.IsName(text) ? $"'{text}'" : "that was given (not shown: it is no name, and may hold a password)";
+    /// <summary>
+    /// Quotes a configured name. An invalid name is not shown, because it may be a connection string with a password.
+    /// </summary>
+    public static string Name(string text) => ElectionOptionsValidator.IsName(text) ? $"'{text}'" : "that was given (not shown: it is not a valid name and may contain a password)";
 
     private static string? Shown(string? text, int longest, bool keepLines)
     {
-        // Nearly all text is plain, and heartbeats bring much of it.
+        // Fast path: nearly all text is printable ASCII, and heartbeats carry a lot of it.
         if (text is null || (text.Length <= longest && !text.AsSpan().ContainsAnyExceptInRange(' ', '~')))
             return text;
         var shown = new StringBuilder(Math.Min(text.Length, longest));

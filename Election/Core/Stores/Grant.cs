@@ -2,22 +2,24 @@ using System.ComponentModel;
 
 namespace AspireElection;
 
-/// <summary>A store's answer to a campaign: the term, and the instant from which trust in it is counted.</summary>
+/// <summary>The result of a successful campaign: the new term and the start of its trust window.</summary>
 /// <param name="Term">The term that was granted.</param>
 /// <param name="AnchoredAt">
-/// Timestamp of the store's <see cref="TimeProvider"/> at which the request was <em>sent</em> that the store
-/// confirmed; after a wait in line, the first request sent after the grant. A slow success does not stretch trust.
-/// A store outside this library must use <see cref="Timing.BootClock.Instance"/>.
+/// The timestamp, from the store's <see cref="TimeProvider"/>, at which the confirmed request was <em>sent</em>, so
+/// that a slow response cannot extend the trust window. After a wait in the queue, this is the first request sent after
+/// the grant. A store outside this library must use <see cref="Timing.BootClock.Instance"/>.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Grant(Term Term, long AnchoredAt)
 {
     /// <summary>
-    /// Whether the term before was given back rather than cut off; for people. Null where there was none, or where the
-    /// store tells it to observers alone.
+    /// Gets a value indicating whether the previous term was released rather than ended by a failure. It is null if
+    /// there was no previous term, or if the store reports this only to observers. For display only.
     /// </summary>
     public bool? GivenBack { get; init; }
 
-    /// <summary>The time since the previous leader's session ended without a release; zero unless the store witnessed that.</summary>
+    /// <summary>
+    /// The time since the previous leader's session ended without a release, or zero if the store did not observe that.
+    /// </summary>
     internal TimeSpan SinceSessionEnded { get; init; }
 }

@@ -1,13 +1,18 @@
 namespace AspireElection;
 
-/// <summary>A place where elections live: seat, members and ledger together. A new store starts here.</summary>
-/// <remarks>One inside this library waits through <c>LeaseWaiter</c> and is observed through <c>SeatWatch</c>.</remarks>
+/// <summary>
+/// The backend of an election, which stores its lease, members and ledger. Implement this interface to add a store.
+/// </summary>
+/// <remarks>
+/// The stores in this library use <c>LeaseWaiter</c> to wait for a lease and <c>LeaseWatch</c> to observe it.
+/// </remarks>
 public interface IElectionStore : ILeaseStore, IMembership, ILedger, IAsyncDisposable
 {
     /// <summary>
-    /// What the store promises as it is set up, in one line for people; logged when a candidate begins to
-    /// stand. Default: one leader at a time for as long as the store loses nothing that it confirmed.
+    /// Gets a one-line description of the safety guarantee that the store gives as configured. It is logged when a
+    /// candidate starts campaigning. The default describes one leader at a time as long as the store loses no
+    /// acknowledged writes.
     /// </summary>
     string Promise =>
-        "one leader at a time while it loses no data and no copy without the last write takes its place; stale writes are refused in any case";
+        "one leader at a time unless the store loses data or fails over to a stale replica; stale writes are always refused";
 }

@@ -2,58 +2,84 @@ using System.ComponentModel;
 
 namespace AspireElection;
 
-/// <summary>The seat of each election: who may hold it, and for how long.</summary>
+/// <summary>Grants, renews and releases the lease of each election.</summary>
 /// <remarks>
+/// An implementation must meet these requirements:
 /// <list type="number">
-/// <item>At most one term of an election is valid at a time; tokens follow <see cref="FencingToken.Next"/>.</item>
-/// <item>An acquire waits in line until the seat is granted. How it waits (blocked in the server, told by a message,
-/// polling) is the store's own affair. It throws when the store cannot be reached; the caller backs off.</item>
-/// <item>An acquire that is cancelled, or that throws, leaves nothing behind that only waiting out could free for
-/// others longer than one lease; the same incarnation may reclaim its own orphan under a new token.</item>
-/// <item>Renew and release name the exact term and change nothing when it does not hold the seat.</item>
-/// <item>A release hands the seat to one successor: the best waiter, or the next in line. It does not wake all.</item>
-/// <item>A store never decides by a node's wall clock. Its own server's clock decides expiry, or each observer's
-/// <see cref="TimeProvider"/> where there is no server.</item>
+/// <item>At most one term of an election is valid at a time, and tokens follow <see cref="FencingToken.Next"/>.</item>
+/// <item>
+/// An acquisition waits in the queue until the lease is granted. The store chooses how to wait: by blocking on the
+/// server, by notification or by polling. It throws if the store is unreachable, and the caller backs off.
+/// </item>
+/// <item>
+/// A canceled or failed acquisition blocks other candidates for at most one lease duration. The same incarnation may
+/// reclaim its orphaned lease with a new token.
+/// </item>
+/// <item>Renewal and release identify the exact term, and change nothing if that term does not hold the lease.</item>
+/// <item>
+/// A release passes the lease to one successor, the highest-ranked or next waiter. It does not wake all waiters.
+/// </item>
+/// <item>
+/// No decision depends on a node's wall clock. Expiry is determined by the server's clock or, if there is no server, by
+/// each observer's <see cref="TimeProvider"/>.
+/// </item>
 /// </list>
-/// All members are safe for use by several threads and several elections at once.
+/// All members are thread-safe and can be used for several elections concurrently.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILeaseStore
 {
-    /// <summary>Short name of the kind of store, as in settings: <c>redis</c>, <c>postgres</c>, <c>file</c>, …</summary>
+    /// <summary>
+    /// Gets the short name of the store type as used in configuration, such as <c>redis</c>, <c>postgres</c> or
+    /// <c>file</c>.
+    /// </summary>
     string Kind { get; }
 
-    /// <summary>Waits in line until the seat is granted.</summary>
-    /// <exception cref="OperationCanceledException">The token was cancelled; the candidate has left the line.</exception>
+    /// <summary>Waits in the queue until the lease is granted.</summary>
+    /// <exception cref="OperationCanceledException">
+    /// The token was canceled. The candidate has left the queue.
+    /// </exception>
     /// <exception cref="StoreUnavailableException">
-    /// The store was not reached, refused, or is unfit; the message says which server, what was found and what to do.
+    /// The store is unreachable, refused the request or is unsuitable for elections. The message names the server, the
+    /// problem and the remedy.
     /// </exception>
     ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken);
 
-    /// <summary>Keeps the seat for another <paramref name="leaseDuration"/>. Any exception means that it is unknown whether it does.</summary>
-    /// <param name="term">The exact term.</param>
+    /// <summary>
+    /// Extends the lease by another <paramref name="leaseDuration"/>. If it throws, the outcome is unknown.
+    /// </summary>
+    /// <param name="term">The exact term to renew.</param>
     /// <param name="leaseDuration">
-    /// How long a silent leader keeps the seat, above 0; the same as at the grant. etcd rounds it up to whole seconds.
+    /// The lease duration, which is positive and the same as at acquisition. etcd rounds it up to whole seconds.
     /// </param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <exception cref="StoreUnavailableException">The store was not reached in time, or refused.</exception>
-    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">
+    /// The store did not respond in time or refused the request.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">The token was canceled.</exception>
     ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken);
 
-    /// <summary>Gives the seat back, to one successor where candidates wait. Does nothing for a term that is over.</summary>
+    /// <summary>
+    /// Releases the lease and passes it to one successor if candidates are waiting. Has no effect if the term has
+    /// ended.
+    /// </summary>
     /// <exception cref="StoreUnavailableException">
-    /// The store was not reached in time, or refused: whether it was given back is not known, and others may have to wait for the end of
-    /// the lease.
+    /// The store did not respond in time or refused the request. The outcome is unknown, and other candidates may have
+    /// to wait for the lease to expire.
     /// </exception>
-    /// <exception cref="OperationCanceledException">The token was cancelled; it may have been given back.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// The token was canceled. The lease may have been released.
+    /// </exception>
     ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken);
 
     /// <summary>
-    /// The seat as it is now, then each change of it that the store tells: a new leader, a release, a renewal's new
-    /// end. A slow reader is given the newest state and may miss states between. Throws when the store is lost; the
-    /// caller observes anew.
+    /// Streams the current state of the lease, followed by each change that the store reports: a new leader, a release
+    /// or a new expiry after a renewal. A slow reader receives the latest state and may miss intermediate ones. If the
+    /// store becomes unavailable, the enumeration throws and the caller must start a new one.
     /// </summary>
-    /// <exception cref="StoreUnavailableException">Thrown to who reads: the store was not reached, refused, or is lost.</exception>
-    /// <exception cref="OperationCanceledException">Thrown to who reads: the token was cancelled.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// Thrown during enumeration if the store is or becomes unreachable, or refuses the request.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">Thrown during enumeration if the token is canceled.</exception>
     IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken);
 }

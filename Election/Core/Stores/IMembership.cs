@@ -2,40 +2,55 @@ using System.ComponentModel;
 
 namespace AspireElection;
 
-/// <summary>Who takes part in an election.</summary>
+/// <summary>Tracks the nodes that participate in an election.</summary>
 /// <remarks>
 /// <list type="number">
-/// <item>A member is a node <em>and</em> an incarnation: two processes of one name are two members.</item>
-/// <item>Times are the store's; they are for people and for removing the silent, never for deciding who leads.</item>
-/// <item>Members are listed by priority (highest first), then node id (ordinal), then incarnation.</item>
+/// <item>
+/// A member is identified by node ID <em>and</em> incarnation, so two processes with the same name are two members.
+/// </item>
+/// <item>
+/// Times come from the store's clock. They are used for display and to remove stale members, never to choose a leader.
+/// </item>
+/// <item>Members are ordered by priority (highest first), then node ID (ordinal), then incarnation.</item>
 /// </list>
-/// A call that is cancelled ends with an <see cref="OperationCanceledException"/>; it may have had its effect then.
+/// A canceled call throws <see cref="OperationCanceledException"/>, but may still have taken effect.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMembership
 {
     /// <summary>
-    /// Joins, or says that the member is still here, and answers with all members. Where they are many a store may tell those
-    /// that rank low as they were some heartbeats ago; the best in rank, the leader and the asker are always told as they are.
+    /// Adds or refreshes a member and returns all members. In a large election, low-ranked members may be a few
+    /// heartbeats out of date. The highest-ranked members, the leader and the caller are always current.
     /// </summary>
-    /// <param name="self">Who it is, and what it says of itself.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <exception cref="StoreUnavailableException">The store was not reached or refused; the others may have heard of it nevertheless.</exception>
+    /// <param name="self">The caller's identity and current state.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">
+    /// The store is unreachable or refused the request. The heartbeat may still have been recorded.
+    /// </exception>
     ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken);
 
-    /// <summary>All members, without joining them.</summary>
-    /// <exception cref="StoreUnavailableException">The store was not reached or refused.</exception>
+    /// <summary>Lists all members without joining the election.</summary>
+    /// <exception cref="StoreUnavailableException">The store is unreachable or refused the request.</exception>
     ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken);
 
-    /// <summary>Leaves; of no effect for who is no member.</summary>
-    /// <exception cref="StoreUnavailableException">The store was not reached or refused; whether it has left is not known.</exception>
+    /// <summary>Removes a member. Has no effect if the candidate is not a member.</summary>
+    /// <exception cref="StoreUnavailableException">
+    /// The store is unreachable or refused the request. The member may have been removed.
+    /// </exception>
     ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken);
 
-    /// <summary>Takes members off the list that were silent for longer than <paramref name="nodeTimeout"/>.</summary>
-    /// <param name="election">The election's name.</param>
-    /// <param name="nodeTimeout">Longer than the period of heartbeats, or living members are taken off until their next one.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <exception cref="StoreUnavailableException">The store was not reached or refused; some may have been taken off.</exception>
-    /// <returns>How many were removed.</returns>
+    /// <summary>
+    /// Removes the members that have sent no heartbeat for longer than <paramref name="nodeTimeout"/>.
+    /// </summary>
+    /// <param name="election">The name of the election.</param>
+    /// <param name="nodeTimeout">
+    /// The timeout. If it is not longer than the heartbeat interval, live members are removed until their next
+    /// heartbeat.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">
+    /// The store is unreachable or refused the request. Some members may have been removed.
+    /// </exception>
+    /// <returns>The number of members that were removed.</returns>
     ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken);
 }

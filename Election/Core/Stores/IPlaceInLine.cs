@@ -2,7 +2,7 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>Why a candidate waits no more.</summary>
+/// <summary>Why a candidate left the queue.</summary>
 internal enum WaitEnd
 {
     Granted,
@@ -10,21 +10,28 @@ internal enum WaitEnd
     Failed,
 }
 
-/// <summary>One candidate's place in the line before a seat: what a store gives the <see cref="LeaseWaiter"/>, which makes one call at a time.</summary>
+/// <summary>
+/// A candidate's entry in a store's queue for a lease. <see cref="LeaseWaiter"/> drives it, one call at a time.
+/// </summary>
 internal interface IPlaceInLine
 {
-    /// <summary>The store sets it when there is news of the seat.</summary>
+    /// <summary>The signal that the store sets when the lease may have changed.</summary>
     Wake Wake { get; }
 
-    /// <summary>Begins to listen, so that nothing after the first look is missed.</summary>
+    /// <summary>Subscribes to changes, so that none is missed after the first check.</summary>
     ValueTask EnterAsync(CancellationToken cancellationToken);
 
-    /// <summary>When the seat may be taken. Asked after every wake-up: a store that is told its news answers without a request.</summary>
+    /// <summary>
+    /// Returns when the lease may be acquired. It is called after every wake-up, and a store that receives
+    /// notifications can respond without a request.
+    /// </summary>
     ValueTask<Prospect> LookAsync(CancellationToken cancellationToken);
 
-    /// <summary>Takes the seat in a step that only one can win; null when it was refused.</summary>
+    /// <summary>
+    /// Tries to acquire the lease in an atomic step that only one candidate can win. Returns null if it was refused.
+    /// </summary>
     ValueTask<Grant?> TakeAsync(CancellationToken cancellationToken);
 
-    /// <summary>Always called, also where entering failed. It must not hold up a grant.</summary>
+    /// <summary>Leaves the queue. It is always called, even if entering failed, and must not delay a grant.</summary>
     ValueTask LeaveAsync(WaitEnd end);
 }

@@ -1,14 +1,16 @@
 namespace AspireElection;
 
-/// <summary>Watches one seat for all who observe it.</summary>
+/// <summary>Watches one lease on behalf of all its observers.</summary>
 internal interface ISeatWatch
 {
-    /// <summary>The newest that is known of the seat; null before the first look.</summary>
+    /// <summary>The latest known state of the lease, or null before the first read.</summary>
     Sighting? Newest { get; }
 
-    /// <summary>Begins; tells the seat that there is something newer, and that it is over.</summary>
+    /// <summary>
+    /// Starts watching. The watch reports each change, and its own end, to its <see cref="ObservedSeat"/>.
+    /// </summary>
     void Begin();
 
-    /// <summary>Nobody observes any more.</summary>
+    /// <summary>Stops watching after the last observer has left.</summary>
     void End();
 }

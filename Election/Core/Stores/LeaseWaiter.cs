@@ -2,7 +2,10 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>How a follower waits: it looks, sleeps until the seat is due or news comes, and takes it. A failure ends the wait; the campaign backs off.</summary>
+/// <summary>
+/// The wait loop that all stores share: check the lease, sleep until it is due or a notification arrives, then try to
+/// acquire it. An exception ends the wait, and the campaign backs off.
+/// </summary>
 internal static class LeaseWaiter
 {
     public static async ValueTask<Grant> AcquireAsync(IPlaceInLine place, TimeProvider clock, CancellationToken cancellationToken)

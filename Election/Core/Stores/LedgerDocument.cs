@@ -1,6 +1,6 @@
 namespace AspireElection.Stores;
 
-/// <summary>Everything that was written under an election, as of one term.</summary>
+/// <summary>The complete ledger of an election as of one term.</summary>
 internal sealed record LedgerDocument(Dictionary<string, string> Values, Dictionary<string, List<string>> Logs)
 {
     public IReadOnlyDictionary<string, string> Read(string prefix) => Values.Where(v => v.Key.StartsWith(prefix, StringComparison.Ordinal)).ToDictionary();

@@ -3,8 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// One observer of a seat: the sightings that wait for it, read as a sequence. What an async iterator over a subscription
-/// would do, without its machinery in each of ten thousand elections.
+/// One observer's stream of sightings. It is equivalent to an async iterator over a subscription, but avoids that
+/// overhead in a process with ten thousand elections.
 /// </summary>
 internal sealed class Observation(Observations observations, string election, CancellationToken cancellation)
     : IAsyncEnumerable<Sighting>, IAsyncEnumerator<Sighting>
@@ -24,7 +24,7 @@ internal sealed class Observation(Observations observations, string election, Ca
         }
     }
 
-    /// <summary>Each enumeration is an observer of its own; its token is that of the question, as everywhere in the core.</summary>
+    /// <summary>Creates a separate observer for each enumeration, which either cancellation token stops.</summary>
     public IAsyncEnumerator<Sighting> GetAsyncEnumerator(CancellationToken cancellationToken)
     {
         if (!cancellation.CanBeCanceled || !cancellationToken.CanBeCanceled || cancellation == cancellationToken)
@@ -38,7 +38,7 @@ internal sealed class Observation(Observations observations, string election, Ca
         using var detached = CallerContext.Leave();
         if (_seat is not null)
         {
-            // Who goes on without having looked has had it all the same.
+            // Consume the current item even if the caller did not read it.
             _ = Current;
             _current = null;
         }
@@ -58,7 +58,7 @@ internal sealed class Observation(Observations observations, string election, Ca
         if (Interlocked.Exchange(ref _seat, null) is { } seat)
         {
             observations.Leave(seat, this);
-            // A reader that waits in another thread would otherwise wait for ever.
+            // Release a reader on another thread, which would otherwise wait forever.
             End(null);
         }
 
@@ -66,13 +66,13 @@ internal sealed class Observation(Observations observations, string election, Ca
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>The seat was seen; who is slow loses the oldest.</summary>
+    /// <summary>Queues a sighting. If the observer is too slow, its oldest sighting is dropped.</summary>
     public void Tell(Sighting sighting)
     {
         if (!_news.Add(sighting))
             observations.Dropped(election);
     }
 
-    /// <summary>Nothing comes after what waits; it throws then where something broke.</summary>
+    /// <summary>Completes the stream after the queued sightings, optionally with an error.</summary>
     public void End(Exception? reason) => _news.End(reason);
 }

@@ -3,26 +3,26 @@ using AspireElection.Telemetry;
 namespace AspireElection;
 
 /// <summary>
-/// One watch of each seat for all who observe it in a process, and the fan-out from it to them: the first observer
-/// begins it, the last one ends it. Who joins is given the newest that is known; who is slow is given the newest.
+/// Shares one watch per lease among all its observers in a process. The first observer starts the watch and the last
+/// one stops it. New and slow observers always receive the latest state.
 /// </summary>
-/// <param name="dropped">Told the election of each sighting that a slow observer lost.</param>
-/// <param name="watch">Watches a seat, once it is begun.</param>
+/// <param name="dropped">Called with the name of the election for each sighting that a slow observer misses.</param>
+/// <param name="watch">Creates the watch of a lease, without starting it.</param>
 internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, ISeatWatch> watch)
 {
-    /// <summary>Sightings that wait for a slow observer.</summary>
+    /// <summary>The number of sightings buffered per observer.</summary>
     public const int Kept = 4;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ObservedSeat> _seats = new(StringComparer.Ordinal);
 
-    /// <summary>What slow observers lose is counted in the telemetry of this kind of store.</summary>
+    /// <summary>Counts dropped sightings in the telemetry of the given kind of store.</summary>
     public Observations(string store, Func<ObservedSeat, ISeatWatch> watch)
         : this(election => ElectionTelemetry.SightingDropped(election, store), watch)
     {
     }
 
-    /// <summary>Those of the seats that are observed now.</summary>
+    /// <summary>The watches of the leases that are currently observed.</summary>
     public IReadOnlyList<ISeatWatch> Watches
     {
         get
@@ -35,7 +35,9 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         new Observation(this, election, cancellationToken);
 
-    /// <summary>The store is closed: every watch ends, and its observers are told why.</summary>
+    /// <summary>
+    /// Stops all watches when the store closes, and fails their observers with <paramref name="reason"/>.
+    /// </summary>
     public void Close(Exception reason)
     {
         ObservedSeat[] seats;
@@ -49,8 +51,8 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
     }
 
     /// <summary>
-    /// Tells all who observe the seat what is newest of it. The watch is asked together with that, as with joining: so nobody
-    /// is told something older after something newer, or joins between the asking and the telling.
+    /// Publishes the latest state of a lease to its observers. The state is read and published under the same lock as
+    /// joining, so an observer neither receives states out of order nor misses one.
     /// </summary>
     internal void Tell(ObservedSeat seat)
     {
@@ -61,7 +63,9 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
         }
     }
 
-    /// <summary>The watch is over; whatever ended it is told to its observers, who observe anew.</summary>
+    /// <summary>
+    /// Completes the observers of a watch that has ended, with its error if any. They must then observe again.
+    /// </summary>
     internal void End(ObservedSeat seat, Exception? reason)
     {
         lock (_gate)
@@ -106,7 +110,7 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
         seat.Watch!.End();
     }
 
-    /// <summary>A slow observer lost a sighting.</summary>
+    /// <summary>Reports that a slow observer missed a sighting.</summary>
     internal void Dropped(string election) => dropped?.Invoke(election);
 
     private void Forget(ObservedSeat seat)

@@ -1,9 +1,9 @@
 namespace AspireElection;
 
-/// <summary>A seat that is observed, by whom, and where its watch says that there are news.</summary>
+/// <summary>An observed lease, which connects its watch to its observers.</summary>
 internal sealed class ObservedSeat(Observations observations, string election)
 {
-    // Replaced as a whole: in most elections it is one.
+    // A copy-on-write array is enough, because most elections have a single observer.
     private Observation[] _observers = [];
 
     public string Election => election;
@@ -12,10 +12,10 @@ internal sealed class ObservedSeat(Observations observations, string election)
 
     public bool IsObserved => _observers.Length > 0;
 
-    /// <summary>The watch has something newer.</summary>
+    /// <summary>Called by the watch when it has a newer state.</summary>
     public void Tell() => observations.Tell(this);
 
-    /// <summary>The watch is over, and why where something broke.</summary>
+    /// <summary>Called by the watch when it ends, with the error if it failed.</summary>
     public void End(Exception? reason) => observations.End(this, reason);
 
     public void Add(Observation observer) => _observers = [.. _observers, observer];

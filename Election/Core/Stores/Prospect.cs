@@ -2,12 +2,17 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>When a candidate in line may take the seat, unless news comes. Instants are timestamps of its own clock.</summary>
-/// <param name="FreeAt">The end of the lease, or of a reservation for somebody else.</param>
+/// <summary>
+/// When a waiting candidate may try to acquire the lease, unless a notification arrives first. Times are timestamps of
+/// the candidate's clock.
+/// </summary>
+/// <param name="FreeAt">When the lease, or its reservation for another candidate, expires.</param>
 /// <param name="LostUntil">See <see cref="Candidacy.LostUntil"/>.</param>
-/// <param name="Ahead">How many try before this candidate.</param>
-/// <param name="Slot">The time that each of them has, so that not all rush at once: longer than it takes to hear of a grant.</param>
-/// <param name="LookAgainAt">When to look again in any case.</param>
+/// <param name="Ahead">The number of candidates that try before this one.</param>
+/// <param name="Slot">
+/// The delay per candidate ahead, which prevents a thundering herd. It exceeds the time needed to learn of a grant.
+/// </param>
+/// <param name="LookAgainAt">When to check again regardless of notifications.</param>
 internal readonly record struct Prospect(
     long FreeAt, long LostUntil = long.MinValue, int Ahead = 0, TimeSpan Slot = default, long LookAgainAt = long.MaxValue)
 {
@@ -15,10 +20,13 @@ internal readonly record struct Prospect(
 
     public static Prospect Now => new(long.MinValue);
 
-    /// <summary>Time alone will not free the seat: another look has to tell.</summary>
+    /// <summary>Creates a window that never opens by itself, so that the lease must be checked again.</summary>
     public static Prospect NotYet(long lookAgainAt) => new(long.MaxValue, LookAgainAt: lookAgainAt);
 
-    /// <summary>For how long a released seat is reserved for its successor: what one that hangs costs the others.</summary>
+    /// <summary>
+    /// Returns how long a released lease is reserved for the successor, which is also how long a hung successor delays
+    /// the others.
+    /// </summary>
     public static TimeSpan TurnOf(TimeSpan lease) => lease / 4 < LongestTurn ? lease / 4 : LongestTurn;
 
     public long DueAt(TimeProvider clock) => Math.Max(FreeAt, LostUntil) + (Ahead * Slot).ToTicksOf(clock);

@@ -1,12 +1,14 @@
 namespace AspireElection;
 
-/// <summary>Who comes first: the higher priority, then the lower node id, then the lower incarnation, both in byte order.</summary>
+/// <summary>
+/// Orders candidates by priority (highest first), then by node ID and incarnation (both ordinal, lowest first).
+/// </summary>
 internal static class Rank
 {
     public static int Compare(int priority, CandidateId id, int otherPriority, CandidateId other) =>
         Compare(priority, id.NodeId, otherPriority, other.NodeId) ?? string.CompareOrdinal(id.Incarnation, other.Incarnation);
 
-    /// <summary>Null for a tie.</summary>
+    /// <summary>Compares by priority and node ID. Returns null for a tie.</summary>
     public static int? Compare(int priority, string? nodeId, int otherPriority, string? otherNodeId) =>
         priority != otherPriority ? otherPriority.CompareTo(priority)
         : nodeId != otherNodeId ? string.CompareOrdinal(nodeId, otherNodeId)

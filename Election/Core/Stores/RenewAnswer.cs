@@ -3,15 +3,15 @@ using System.ComponentModel;
 namespace AspireElection;
 
 /// <summary>
-/// What a store knows of a renewal. The third answer, unknown, is every exception and every time-out: the request
-/// may or may not have been applied, so it neither extends trust nor ends it.
+/// Specifies the result of a lease renewal. An exception or timeout means that the result is unknown: the request may
+/// or may not have been applied, so it neither extends nor ends the trust window.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RenewAnswer
 {
-    /// <summary>The exact term still holds the seat, for a whole lease from when the request was sent.</summary>
+    /// <summary>The term still holds the lease, for a full lease duration from when the request was sent.</summary>
     Renewed,
 
-    /// <summary>The exact term does not hold the seat any more: the leadership is over now.</summary>
+    /// <summary>The term no longer holds the lease, and the leadership ends immediately.</summary>
     Lost,
 }

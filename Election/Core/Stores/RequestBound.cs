@@ -1,14 +1,17 @@
 namespace AspireElection;
 
-/// <summary>How long a store waits for its server's answer.</summary>
+/// <summary>Timeouts for a store's requests to its server.</summary>
 internal static class RequestBound
 {
-    /// <summary>Of a request that no lease bounds.</summary>
+    /// <summary>The timeout of a request that is not bounded by a lease duration.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
 
-    /// <summary>Of what only makes way sooner than the end of a lease would.</summary>
+    /// <summary>The timeout of a cleanup request that only frees something earlier than lease expiry would.</summary>
     public static readonly TimeSpan Leaving = TimeSpan.FromSeconds(1);
 
-    /// <summary>A third of the lease leaves time for another attempt before the lease ends.</summary>
+    /// <summary>
+    /// Returns one third of the lease duration, up to <see cref="Longest"/>, which leaves time for a retry before the
+    /// lease expires.
+    /// </summary>
     public static TimeSpan Of(TimeSpan lease) => lease / 3 < Longest ? lease / 3 : Longest;
 }

@@ -2,16 +2,18 @@ using System.Text;
 
 namespace AspireElection.Stores;
 
-/// <summary>Operations on files that other processes use concurrently, with the same results on every operating system.</summary>
+/// <summary>
+/// Operations on files that other processes use concurrently, with the same results on every operating system.
+/// </summary>
 /// <remarks>
 /// <para>
-/// Windows refuses to open, replace or delete a file while another handle to it does not permit that, and refuses to open a
-/// deleted file until its last handle is closed. Nodes therefore open files with <see cref="Unrestricted"/> sharing. Virus
-/// scanners, indexers and backup agents may not, so a refused operation is retried for about a second.
+/// Windows refuses to open, replace or delete a file while another handle to it does not permit that, and refuses to
+/// open a deleted file until its last handle is closed. Nodes therefore open files with <see cref="Unrestricted"/>
+/// sharing. Virus scanners, indexers and backup agents may not, so a refused operation is retried for about a second.
 /// </para>
 /// <para>
-/// A refused operation has no effect, so a retry is equivalent to a pause before the operation, which the stores tolerate
-/// anywhere. If the retries are exhausted, the error is thrown: a busy file is never reported as missing.
+/// A refused operation has no effect, so a retry is equivalent to a pause before the operation, which the stores
+/// tolerate anywhere. If the retries are exhausted, the error is thrown: a busy file is never reported as missing.
 /// </para>
 /// </remarks>
 internal static class SharedFile
@@ -19,7 +21,9 @@ internal static class SharedFile
     /// <summary>Lets other processes read, write, replace and delete the file while it is open.</summary>
     public const FileShare Unrestricted = FileShare.ReadWrite | FileShare.Delete;
 
-    /// <summary>The delays double from 1 ms up to <see cref="MaxDelayMilliseconds"/>, and add up to about a second.</summary>
+    /// <summary>
+    /// The delays double from 1 ms up to <see cref="MaxDelayMilliseconds"/>, and add up to about a second.
+    /// </summary>
     public const int MaxRetries = 16;
 
     private const int MaxDelayMilliseconds = 100;
@@ -42,7 +46,10 @@ internal static class SharedFile
         }
     });
 
-    /// <summary>Atomically renames <paramref name="source"/> to <paramref name="destination"/>, which may exist. Both are full paths.</summary>
+    /// <summary>
+    /// Atomically renames <paramref name="source"/> to <paramref name="destination"/>, which may exist. Both are full
+    /// paths.
+    /// </summary>
     public static void Replace(string source, string destination) => Retry(() =>
     {
         try
@@ -51,7 +58,8 @@ internal static class SharedFile
         }
         catch (UnauthorizedAccessException) when (OperatingSystem.IsWindows())
         {
-            // File.Move fails while any process has the destination open, so a suspended reader would block the leader's renewals.
+            // File.Move fails while any process has the destination open, so a suspended reader would block the
+            // leader's renewals.
             if (!WindowsRename.TryReplaceOpenFile(source, destination))
                 throw;
         }
@@ -60,7 +68,10 @@ internal static class SharedFile
     /// <summary>Deletes a file if it exists.</summary>
     public static void Delete(string path) => Retry(() => File.Delete(path));
 
-    /// <summary>Deletes an obsolete file unless it is busy. Cleanup must not delay or fail an election, and a later cleanup finds the file again.</summary>
+    /// <summary>
+    /// Deletes an obsolete file unless it is busy. Cleanup must not delay or fail an election, and a later cleanup
+    /// finds the file again.
+    /// </summary>
     public static void DeleteUnlessBusy(string path)
     {
         try
@@ -98,7 +109,9 @@ internal static class SharedFile
         }
     }
 
-    /// <summary>Windows reports a pending delete and an open rename target as "access denied", just like missing permissions.</summary>
+    /// <summary>
+    /// Windows reports a pending delete and an open rename target as "access denied", just like missing permissions.
+    /// </summary>
     internal static bool IsBusyOnWindows(Exception failure) =>
         failure is UnauthorizedAccessException or IOException { HResult: SharingViolation or LockViolation or DeletePending };
 

@@ -3,10 +3,10 @@ using AspireElection.Timing;
 namespace AspireElection.Stores;
 
 /// <summary>
-/// Since when this process has heard nothing of each member of an election, where no server dates their heartbeats. It is counted on this
-/// process's own clock, because what a heartbeat says of its time is of another's.
+/// Tracks when each member's heartbeat last changed, for stores without a server that timestamps heartbeats. It uses
+/// this process's clock, because the time in a heartbeat comes from another node's clock.
 /// </summary>
-/// <typeparam name="TBeat">What tells a heartbeat from the one before.</typeparam>
+/// <typeparam name="TBeat">A value that distinguishes a heartbeat from the previous one.</typeparam>
 internal sealed class SilentMembers<TBeat>(TimeProvider clock)
     where TBeat : IEquatable<TBeat>
 {
@@ -14,7 +14,9 @@ internal sealed class SilentMembers<TBeat>(TimeProvider clock)
     private Dictionary<string, (TBeat Beat, long Since)> _seen = [];
     private long _lookedAt;
 
-    /// <summary>All members as they are now, each with the age of its heartbeat by the clocks of others; null where it cannot be read.</summary>
+    /// <summary>
+    /// Records the current members. Each age is based on the member's own clock, and is null if it is unreadable.
+    /// </summary>
     public void Saw(IEnumerable<(string Key, TBeat Beat, TimeSpan? Age)> members)
     {
         lock (_gate)
@@ -24,7 +26,7 @@ internal sealed class SilentMembers<TBeat>(TimeProvider clock)
         }
     }
 
-    /// <summary>A member was heard of by other means than its heartbeat, at a timestamp.</summary>
+    /// <summary>Records that a member was alive at a timestamp, based on evidence other than its heartbeat.</summary>
     public void Heard(string key, long at)
     {
         lock (_gate)
@@ -34,7 +36,9 @@ internal sealed class SilentMembers<TBeat>(TimeProvider clock)
         }
     }
 
-    /// <summary>Those that were silent for longer than that, with their last heartbeats.</summary>
+    /// <summary>
+    /// Returns the members that have been unresponsive for longer than the timeout, with their last heartbeats.
+    /// </summary>
     public Dictionary<string, TBeat> For(TimeSpan time)
     {
         lock (_gate)
@@ -45,7 +49,7 @@ internal sealed class SilentMembers<TBeat>(TimeProvider clock)
     {
         if (!_seen.TryGetValue(key, out var known))
             return now;
-        // A new one came after the last look: a wrong clock is believed no further than that.
+        // A new heartbeat must have arrived after the previous update, which limits the effect of a wrong clock.
         return known.Beat.Equals(beat) ? known.Since : Math.Max(_lookedAt, now - Math.Max(age.ToTicksOf(clock), 0));
     }
 }

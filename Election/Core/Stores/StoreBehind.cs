@@ -5,10 +5,11 @@ using AspireElection.Timing;
 namespace AspireElection.Stores;
 
 /// <summary>
-/// A store behind something, such as a client that is still connecting or a fault that a test wants: every call first asks for the store, and
-/// fails as that fails.
+/// Base class for a store that forwards every call to an inner store, for example one whose client is still connecting
+/// or one into which a test injects faults. Each call first obtains the inner store from <see cref="OpenAsync"/> and
+/// fails if that method fails.
 /// </summary>
-/// <param name="kind">The kind of store, as its own <see cref="ILeaseStore.Kind"/>.</param>
+/// <param name="kind">The <see cref="ILeaseStore.Kind"/> of the inner store.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class StoreBehind(string kind) : IElectionStore
 {
@@ -18,7 +19,7 @@ public abstract class StoreBehind(string kind) : IElectionStore
     /// <inheritdoc/>
     public abstract string Promise { get; }
 
-    /// <summary>The store itself; asked at every call.</summary>
+    /// <summary>Gets the inner store. Called before every store operation.</summary>
     protected abstract Task<IElectionStore> OpenAsync(CancellationToken cancellationToken);
 
     /// <inheritdoc/>

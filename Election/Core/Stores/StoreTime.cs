@@ -10,7 +10,7 @@ internal readonly struct StoreTime(IElectionStore store, TimeProvider own)
 {
     private readonly TimeProvider _store = (store as IStoreClock)?.Clock ?? own;
 
-    /// <summary>Both clocks, read so that conversions from this moment err towards earlier timestamps.</summary>
+    /// <summary>Reads both clocks, in an order that makes conversions err toward earlier timestamps.</summary>
     public Moment Now => new(own.GetTimestamp(), _store.GetTimestamp());
 
     private bool IsSame => ReferenceEquals(_store, own);

@@ -4,7 +4,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AspireElection.Stores;
 
-/// <summary>The rename with POSIX semantics that NTFS offers since Windows 10 version 1607, and that .NET does not expose.</summary>
+/// <summary>
+/// Renames files with POSIX semantics, which NTFS supports since Windows 10 version 1607 but .NET does not expose.
+/// </summary>
 [SupportedOSPlatform("windows")]
 internal static partial class WindowsRename
 {
@@ -13,8 +15,13 @@ internal static partial class WindowsRename
     private const int ReplaceIfExists = 1;
     private const int PosixSemantics = 2;
 
-    /// <summary>Atomically replaces a file that other processes have open with <see cref="FileShare.Delete"/>. They keep reading the old content.</summary>
-    /// <returns>False if nothing was renamed, for example because the file system does not support the operation.</returns>
+    /// <summary>
+    /// Atomically replaces a file that other processes have open with <see cref="FileShare.Delete"/>. They keep reading
+    /// the old content.
+    /// </summary>
+    /// <returns>
+    /// False if nothing was renamed, for example because the file system does not support the operation.
+    /// </returns>
     public static bool TryReplaceOpenFile(string source, string destination) =>
         TryRename(source, destination, FileRenameInfoEx, ReplaceIfExists | PosixSemantics);
 
@@ -24,7 +31,8 @@ internal static partial class WindowsRename
         if (file.IsInvalid)
             return false;
 
-        // FILE_RENAME_INFO is { DWORD Flags; HANDLE RootDirectory; DWORD FileNameLength; WCHAR FileName[]; } with a terminated name.
+        // FILE_RENAME_INFO is { DWORD Flags; HANDLE RootDirectory; DWORD FileNameLength; WCHAR FileName[]; }, and the
+        // name is null-terminated.
         var name = MemoryMarshal.AsBytes(Extended(destination).AsSpan());
         var lengthOffset = 2 * nint.Size;
         var nameOffset = lengthOffset + sizeof(int);
@@ -35,7 +43,7 @@ internal static partial class WindowsRename
         return SetFileInformationByHandle(file, informationClass, information, information.Length);
     }
 
-    /// <summary>Without the prefix, Win32 limits a path to 260 characters.</summary>
+    /// <summary>Adds the extended-length prefix, without which Win32 limits a path to 260 characters.</summary>
     private static string Extended(string path) => path.StartsWith(@"\\", StringComparison.Ordinal) ? path : @"\\?\" + path;
 
     [LibraryImport("kernel32.dll", EntryPoint = "CreateFileW", StringMarshalling = StringMarshalling.Utf16)]

@@ -2,95 +2,131 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Telemetry;
 
-/// <summary>Every log line of the core: transitions at Information, renewals at Debug, trouble at Warning.</summary>
+/// <summary>
+/// Log messages of the election. Transitions are logged at Information, renewals at Debug and store errors at Warning.
+/// </summary>
 internal static partial class ElectionLog
 {
-    [LoggerMessage(1, LogLevel.Information, "{Node} became leader of election '{Election}' with term {Term}")]
+    [LoggerMessage(1, LogLevel.Information, "Election '{Election}': {Node} became leader with term {Term}")]
     public static partial void BecameLeader(ILogger logger, string node, string election, long term);
 
-    [LoggerMessage(2, LogLevel.Information, "{Node} lost leadership of election '{Election}', term {Term}: {Reason}")]
+    [LoggerMessage(2, LogLevel.Information, "Election '{Election}': {Node} lost leadership of term {Term}: {Reason}")]
     public static partial void LostLeadership(ILogger logger, string node, string election, long term, string reason);
 
-    [LoggerMessage(3, LogLevel.Information, "Another node, {Leader}, leads election '{Election}' with term {Term}; this one follows")]
+    [LoggerMessage(3, LogLevel.Information,
+        "Election '{Election}': another node, {Leader}, is the leader with term {Term}")]
     public static partial void NewLeader(ILogger logger, string leader, string election, long term);
 
-    [LoggerMessage(4, LogLevel.Debug, "Renewed term {Term} of election '{Election}'")]
+    [LoggerMessage(4, LogLevel.Debug, "Election '{Election}': renewed the lease of term {Term}")]
     public static partial void Renewed(ILogger logger, string election, long term);
 
-    [LoggerMessage(5, LogLevel.Warning, "A renewal of term {Term} of election '{Election}' has no known outcome, trusted for {Left:0} ms more: {Reason}")]
+    [LoggerMessage(5, LogLevel.Warning,
+        "Election '{Election}': the lease renewal of term {Term} was not confirmed; "
+        + "this node steps down in {Left:0} ms unless a retry succeeds: {Reason}")]
     public static partial void RenewalUnknown(ILogger logger, string election, long term, double left, string? reason);
 
-    [LoggerMessage(6, LogLevel.Warning, "The store {Store} of election '{Election}' does not answer: {Trouble}")]
+    [LoggerMessage(6, LogLevel.Warning,
+        "Election '{Election}': the {Store} store is unavailable: {Trouble}",
+        EventName = "StoreIsAway")]
     public static partial void StoreIsAway(ILogger logger, string store, string election, string trouble);
 
-    [LoggerMessage(7, LogLevel.Warning, "The store {Store} of election '{Election}' has not answered for {Seconds:0} s: {Trouble}")]
+    [LoggerMessage(7, LogLevel.Warning,
+        "Election '{Election}': the {Store} store has been unavailable for {Seconds:0} s: {Trouble}",
+        EventName = "StoreIsStillAway")]
     public static partial void StoreIsStillAway(ILogger logger, string store, string election, double seconds, string trouble);
 
-    [LoggerMessage(8, LogLevel.Information, "The store {Store} of election '{Election}' answers again after {Seconds:0.0} s")]
+    [LoggerMessage(8, LogLevel.Information,
+        "Election '{Election}': the {Store} store is available again after {Seconds:0.0} s",
+        EventName = "StoreIsBack")]
     public static partial void StoreIsBack(ILogger logger, string store, string election, double seconds);
 
     [LoggerMessage(9, LogLevel.Warning,
         "Election '{Election}': work of term {Term} is still running after the drain limit of {Seconds:0.0} s: {Work}. "
-        + "It may overlap with the next leader, and only writes that carry the fencing token are refused. Observe the cancellation token, or raise DrainLimit")]
+        + "It may overlap with the next leader, and only writes that carry the fencing token are refused. "
+        + "Observe the cancellation token, or raise DrainLimit")]
     public static partial void WorkOutlivesTerm(ILogger logger, string election, long term, double seconds, string work);
 
-    [LoggerMessage(10, LogLevel.Error, "Work of term {Term} of election '{Election}' failed")]
+    [LoggerMessage(10, LogLevel.Error, "Election '{Election}': the leader's work failed in term {Term}")]
     public static partial void WorkFailed(ILogger logger, string election, long term, Exception exception);
 
-    [LoggerMessage(11, LogLevel.Error, "A callback of election '{Election}' failed")]
+    [LoggerMessage(11, LogLevel.Error, "Election '{Election}': a callback failed")]
     public static partial void CallbackFailed(ILogger logger, string election, Exception exception);
 
-    [LoggerMessage(12, LogLevel.Warning, "Term {Term} of election '{Election}' could not be released and ends with its lease: {Reason}")]
+    [LoggerMessage(12, LogLevel.Warning,
+        "Election '{Election}': the lease of term {Term} could not be released and will expire instead: {Reason}")]
     public static partial void ReleaseFailed(ILogger logger, string election, long term, string? reason);
 
-    [LoggerMessage(13, LogLevel.Warning, "Wall clock and boot clock of this host parted by {Seconds:0.000} s; renewing at once")]
+    [LoggerMessage(13, LogLevel.Warning,
+        "The wall clock of this host jumped by {Seconds:0.000} s relative to its boot clock; "
+        + "renewing the lease immediately")]
     public static partial void ClockJumped(ILogger logger, double seconds);
 
-    [LoggerMessage(14, LogLevel.Information, "Job '{Job}' of election '{Election}' ended under term {Term}: {Outcome}")]
+    [LoggerMessage(14, LogLevel.Information, "Election '{Election}': job '{Job}' ended in term {Term}: {Outcome}")]
     public static partial void JobEnded(ILogger logger, string job, string election, long term, string outcome);
 
-    [LoggerMessage(15, LogLevel.Error, "Job '{Job}' of election '{Election}' failed under term {Term}")]
+    [LoggerMessage(15, LogLevel.Error, "Election '{Election}': job '{Job}' failed in term {Term}")]
     public static partial void JobFailed(ILogger logger, string job, string election, long term, Exception exception);
 
-    [LoggerMessage(16, LogLevel.Warning, "The state of job '{Job}' of election '{Election}' could not be written")]
+    [LoggerMessage(16, LogLevel.Warning, "Election '{Election}': the state of job '{Job}' could not be written")]
     public static partial void JobStateNotWritten(ILogger logger, string job, string election, Exception exception);
 
-    [LoggerMessage(17, LogLevel.Debug, "Job '{Job}' of election '{Election}' ended under term {Term}: {Outcome}")]
+    [LoggerMessage(17, LogLevel.Debug, "Election '{Election}': job '{Job}' ended in term {Term}: {Outcome}")]
     public static partial void JobEndedQuietly(ILogger logger, string job, string election, long term, string outcome);
 
-    [LoggerMessage(18, LogLevel.Error, "Campaigning in election '{Election}' broke off; it begins anew after a lease")]
+    [LoggerMessage(18, LogLevel.Error,
+        "Election '{Election}': the campaign failed unexpectedly and restarts after one lease duration",
+        EventName = "CampaignBroke")]
     public static partial void CampaignBroke(ILogger logger, string election, Exception exception);
 
     [LoggerMessage(19, LogLevel.Error,
-        "The store {Store} of election '{Election}' did not end its calls within {Seconds:0.0} s of being told to; they are left behind")]
+        "Election '{Election}': calls to the {Store} store did not complete within {Seconds:0.0} s of being canceled; "
+        + "shutdown continues without them")]
     public static partial void StoreHangs(ILogger logger, string store, string election, double seconds, Exception exception);
 
-    [LoggerMessage(20, LogLevel.Information, "{Node} stands in election '{Election}'; the store {Store} promises {Promise}")]
+    [LoggerMessage(20, LogLevel.Information,
+        "Election '{Election}': {Node} is campaigning on the {Store} store. Guarantee: {Promise}",
+        EventName = "Stands")]
     public static partial void Stands(ILogger logger, string node, string election, string store, string promise);
 
     [LoggerMessage(21, LogLevel.Warning,
-        "The store {Store} took term {Term} of election '{Election}' back {Left:0} ms before the end that it had confirmed; "
-        + "it was wiped, restored or replaced, or somebody ended the session. Another node may have led meanwhile")]
+        "Election '{Election}': the {Store} store lost the lease of term {Term} while it was still valid for "
+        + "{Left:0} ms, so there may have been two leaders. Check whether the store was flushed, restored or replaced, "
+        + "or the leader's session was terminated",
+        EventName = "StoreBrokeItsWord")]
     public static partial void StoreBrokeItsWord(ILogger logger, string store, string election, long term, double left);
 
-    [LoggerMessage(22, LogLevel.Warning, "How term {Term} of election '{Election}' began could not be written down; timelines will not show it")]
+    [LoggerMessage(22, LogLevel.Warning,
+        "Election '{Election}': the start of term {Term} could not be recorded and will be missing from the history")]
     public static partial void HistoryNotWritten(ILogger logger, string election, long term, Exception exception);
 
-    [LoggerMessage(23, LogLevel.Debug, "Why term {Term} of election '{Election}' ended could not be written down")]
+    [LoggerMessage(23, LogLevel.Debug, "Election '{Election}': the reason why term {Term} ended could not be recorded")]
     public static partial void NoteNotWritten(ILogger logger, string election, long term, Exception exception);
 
-    [LoggerMessage(24, LogLevel.Information, "The process of {Node} has ended; its term {Term} of election '{Election}' was given back at once")]
+    [LoggerMessage(24, LogLevel.Information,
+        "Election '{Election}': the process of leader {Node} has exited; "
+        + "released the lease of term {Term} without waiting for it to expire",
+        EventName = "ReplacesDead")]
     public static partial void ReplacesDead(ILogger logger, string node, string election, long term);
 
-    [LoggerMessage(25, LogLevel.Warning, "The connection to the store {Store} with which term {Term} of election '{Election}' ends has closed; the next one may lead")]
+    [LoggerMessage(25, LogLevel.Warning,
+        "Election '{Election}': the connection to the {Store} store that holds term {Term} has closed; "
+        + "stepping down because another node may take over")]
     public static partial void Disconnected(ILogger logger, string store, string election, long term);
 
-    [LoggerMessage(26, LogLevel.Warning, "The connection of {Node} has closed; its term {Term} of election '{Election}' is given back at once")]
+    [LoggerMessage(26, LogLevel.Warning,
+        "Election '{Election}': the connection of leader {Node} has closed; "
+        + "releasing the lease of term {Term} without waiting for it to expire",
+        EventName = "ReplacesDisconnected")]
     public static partial void ReplacesDisconnected(ILogger logger, string node, string election, long term);
 
-    [LoggerMessage(27, LogLevel.Warning, "A leader of election '{Election}' that loses its connection is followed only after its lease: {Trouble}")]
+    [LoggerMessage(27, LogLevel.Warning,
+        "Election '{Election}': failover on disconnect is unavailable, "
+        + "so a disconnected leader is replaced only after its lease expires: {Trouble}",
+        EventName = "CannotReplace")]
     public static partial void CannotReplace(ILogger logger, string election, string trouble);
 
-    [LoggerMessage(28, LogLevel.Warning, "{Before} {Ending}; {Node} leads election '{Election}' now, with term {Term}. Nobody led for {Gap}")]
+    [LoggerMessage(28, LogLevel.Warning,
+        "Election '{Election}': the previous leader {Before} {Ending}; {Node} acquired a new lease with term {Term}. "
+        + "There was no leader for {Gap}")]
     public static partial void TookOver(ILogger logger, string before, string ending, string node, string election, long term, string gap);
 }

@@ -7,7 +7,9 @@ using AspireElection.History;
 
 namespace AspireElection.Telemetry;
 
-/// <summary>Every instrument and span of the library. Meter and source are both called <see cref="Name"/>.</summary>
+/// <summary>
+/// Defines the library's metrics and traces. The meter and the activity source are both named <see cref="Name"/>.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ElectionTelemetry
 {
@@ -19,37 +21,37 @@ public sealed class ElectionTelemetry
     private static readonly HashSet<ElectionTelemetry> Live = [];
 
     private static readonly Counter<long> Transitions = Meter.CreateCounter<long>(
-        "election.transitions", "{transition}", "Changes of this node's leadership, by reason");
+        "election.transitions", "{transition}", "Number of times this node gained or lost leadership, by reason");
 
     private static readonly Histogram<double> CampaignDuration = CreateDuration(
-        "election.campaign.duration", "From standing in line to the grant, or to the failure");
+        "election.campaign.duration", "Time from the start of a campaign until it acquires the lease or fails");
 
-    private static readonly Histogram<double> RenewalDuration = CreateDuration("election.renewal.duration", "Round trip of a renewal");
+    private static readonly Histogram<double> RenewalDuration = CreateDuration("election.renewal.duration", "Round-trip time of a lease renewal");
 
-    private static readonly Histogram<double> LeadershipDuration = CreateDuration("election.leadership.duration", "From grant to end");
+    private static readonly Histogram<double> LeadershipDuration = CreateDuration("election.leadership.duration", "Time from acquiring the lease until leadership ends");
 
     private static readonly Histogram<double> LeaderlessDuration = CreateDuration(
-        "election.leaderless.duration", "How long nobody led before a new leader, as it saw it");
+        "election.leaderless.duration", "Time without a leader before a new term, as measured by the new leader");
 
     private static readonly Counter<long> JobRuns = Meter.CreateCounter<long>(
-        "election.job.runs", "{run}", "Ended runs of leader jobs, by outcome");
+        "election.job.runs", "{run}", "Number of finished leader job runs, by outcome");
 
     private static readonly UpDownCounter<long> JobsRunning = Meter.CreateUpDownCounter<long>(
-        "election.job.running", "{run}", "Runs of leader jobs that are under way");
+        "election.job.running", "{run}", "Number of leader job runs in progress");
 
-    private static readonly Histogram<double> JobDuration = CreateDuration("election.job.duration", "Duration of runs of leader jobs");
+    private static readonly Histogram<double> JobDuration = CreateDuration("election.job.duration", "Duration of leader job runs");
 
     private static readonly Counter<long> FanOutDropped = Meter.CreateCounter<long>(
-        "election.fanout.dropped", "{message}", "Changes, sightings and announcements that a slow subscriber lost");
+        "election.fanout.dropped", "{message}", "Number of notifications dropped because a subscriber was too slow");
 
     private static readonly Counter<long> StaleWrites = Meter.CreateCounter<long>(
-        "election.stale_writes.refused", "{write}", "Writes refused because a newer term has written");
+        "election.stale_writes.refused", "{write}", "Number of writes refused because a newer term has already written");
 
     private static readonly Counter<long> ClockJumps = Meter.CreateCounter<long>(
-        "election.clock.jumps", "{jump}", "Steps of the host's wall clock against its boot clock, and suspends");
+        "election.clock.jumps", "{jump}", "Number of suspends and of wall clock jumps relative to the host's boot clock");
 
     private static readonly Counter<long> MajorityChanges = Meter.CreateCounter<long>(
-        "election.majority.changes", "{change}", "Losses and returns of a quorum's majority, and changes of how many are missing");
+        "election.majority.changes", "{change}", "Number of times a quorum lost or regained its majority, or its count of unreachable peers changed");
 
     private readonly Candidate _candidate;
     private readonly string _store;
@@ -61,14 +63,14 @@ public sealed class ElectionTelemetry
 
     static ElectionTelemetry()
     {
-        Meter.CreateObservableGauge("election.is_leader", () => Observe(t => t.Seen.IsLeader ? 1L : 0L, leads => leads.Sum()), null, "1 where this node leads");
-        // Of leaders alone: the sum over all nodes would be no term.
-        Meter.CreateObservableGauge("election.term", () => Observe(t => t.Seen.Term, terms => terms.Max(), t => t._candidate.IsLeader), null, "The term in which this node leads");
+        Meter.CreateObservableGauge("election.is_leader", () => Observe(t => t.Seen.IsLeader ? 1L : 0L, leads => leads.Sum()), null, "1 if this node is the leader, otherwise 0");
+        // Only leaders report the term, so that its sum over all nodes is still the current term.
+        Meter.CreateObservableGauge("election.term", () => Observe(t => t.Seen.Term, terms => terms.Max(), t => t._candidate.IsLeader), null, "Current term, reported only by the leader");
         Meter.CreateObservableCounter(
-            "election.led", () => Observe(t => t.Led, led => led.Sum()), "s", "How long this node has led: over all nodes a second a second, unless nobody leads");
+            "election.led", () => Observe(t => t.Led, led => led.Sum()), "s", "Total time this node has been the leader. Its rate, summed over all nodes, is 1 while there is a leader");
         Meter.CreateObservableGauge(
-            "election.lease.remaining", () => Observe(t => t.Seen.LeaseRemaining.TotalSeconds, left => left.Min()), "s", "What is left of the leader's lease");
-        Meter.CreateObservableGauge("election.members", () => Observe(t => (long)t.Seen.Members.Count, members => members.Sum()), "{member}", "Members of the election");
+            "election.lease.remaining", () => Observe(t => t.Seen.LeaseRemaining.TotalSeconds, left => left.Min()), "s", "Time until the leader's lease expires");
+        Meter.CreateObservableGauge("election.members", () => Observe(t => (long)t.Seen.Members.Count, members => members.Sum()), "{member}", "Number of members in the election");
     }
 
     internal ElectionTelemetry(Candidate candidate, string store, bool tellsElections, bool isMuted)
@@ -94,8 +96,8 @@ public sealed class ElectionTelemetry
     }
 
     /// <summary>
-    /// What a store does while a node waits in line, perhaps for days, is in no trace: to which failover the campaign belongs is known at its
-    /// end (<see cref="BecameLeader"/>).
+    /// Keeps store calls out of any trace while the node waits in the queue, which can take days. The failover that a
+    /// campaign belongs to is only known when the campaign ends (see <see cref="BecameLeader"/>).
     /// </summary>
     internal Activity? Wait()
     {
@@ -108,10 +110,12 @@ public sealed class ElectionTelemetry
     internal Activity? StartHandOver(long term, LossReason reason) =>
         Start("hand-over", term, Failover(term))?.SetTag("reason", Text(reason));
 
-    /// <summary>A part of what is under way; where that has no span, a part of it has none.</summary>
+    /// <summary>Starts a child span of the current activity, or returns null if there is no current activity.</summary>
     internal static Activity? StartStep(string name) => Activity.Current is null ? null : Source.StartActivity(name);
 
-    /// <summary>The first job of a term is the end of the failover that brought it.</summary>
+    /// <summary>
+    /// Starts the span of a job run. The first job of a term is the last span in the trace of the preceding failover.
+    /// </summary>
     internal Activity? StartJob(string job, long term)
     {
         var before = Interlocked.Exchange(ref _termBefore, 0);
@@ -136,7 +140,7 @@ public sealed class ElectionTelemetry
             Record(LeaderlessDuration, gap, Tags(_tellsElections));
         var before = seen.Previous?.Term ?? 0;
         Volatile.Write(ref _termBefore, before);
-        // From when the seat was free: the campaign itself may have waited for days.
+        // The span starts when the lease became free, because the campaign itself may have waited for days.
         var took = seen.Leaderless > seen.Granted ? seen.Leaderless.Value : seen.Granted;
         using var span = Start("campaign", held.Token, before > 0 ? Failover(before) : default, held.Since - took);
     }
@@ -164,28 +168,32 @@ public sealed class ElectionTelemetry
 
     internal void ClockJumped() => Count(ClockJumps, Tags(_tellsElections));
 
-    /// <summary>A slow listener lost an announcement of the leader of its process.</summary>
+    /// <summary>Counts an announcement that was dropped because a listener was too slow.</summary>
     internal static void AnnouncementDropped(string election) => FanOutDropped.Add(1, new KeyValuePair<string, object?>("election.name", election));
 
-    /// <summary>A slow observer of a store lost a sighting.</summary>
+    /// <summary>
+    /// Counts a <see cref="Sighting"/> that was dropped because an observer of the store was too slow.
+    /// </summary>
     internal static void SightingDropped(string election, string store) => FanOutDropped.Add(
         1, new("election.name", election), new KeyValuePair<string, object?>("election.store", store));
 
-    /// <summary>So many of the peers that may vote answer now; half of them and less are no majority.</summary>
+    /// <summary>
+    /// Counts a change in the number of reachable voting peers. A majority is more than half of the eligible peers.
+    /// </summary>
     internal static void MajorityChanged(string election, int reachable, int eligible) => MajorityChanges.Add(
         1,
         new("election.name", election),
         new("election.store", "quorum"),
         new("election.majority", reachable > eligible / 2));
 
-    /// <summary>A write of <paramref name="term"/> to <paramref name="sink"/> was refused.</summary>
+    /// <summary>Counts a write by <paramref name="term"/> that <paramref name="sink"/> refused as stale.</summary>
     internal static void StaleWriteRefused(Term term, string sink)
     {
         TagList tags = default;
         tags.Add("election.name", term.Election);
         tags.Add("election.node.id", term.Candidate.NodeId);
         tags.Add("election.sink", sink);
-        // A term does not know where its election lives; its candidate does, until it is stopped.
+        // A term does not identify its store, so the tag comes from its candidate and is omitted once that has stopped.
         if (StoreOf(term) is { } store)
             tags.Add("election.store", store);
         StaleWrites.Add(1, tags);
@@ -197,7 +205,7 @@ public sealed class ElectionTelemetry
             return Live.FirstOrDefault(t => t._candidate.Id == term.Candidate && t._candidate.Election == term.Election)?._store;
     }
 
-    /// <summary>The reason as it stands in event lines and attributes.</summary>
+    /// <summary>Returns the lowercase name of a loss reason, as used in logs and telemetry attributes.</summary>
     public static string Text(LossReason reason) => reason switch
     {
         LossReason.Resigned => "resigned",
@@ -216,7 +224,10 @@ public sealed class ElectionTelemetry
 
     private ElectionSnapshot Seen => _candidate.Snapshot();
 
-    /// <summary>How long this node has led in all. Never less than before: a counter that goes back would be taken for a new process.</summary>
+    /// <summary>
+    /// Gets the total time this node has been the leader. The value never decreases, because a metrics backend would
+    /// treat that as a process restart.
+    /// </summary>
     private double Led
     {
         get
@@ -230,8 +241,8 @@ public sealed class ElectionTelemetry
     }
 
     /// <summary>
-    /// The trace of all that ends a term and begins the next one, in whichever processes that happens: its number is made of the term, which all
-    /// of them know.
+    /// Returns the trace context shared by all spans that end a term and start the next one. The trace ID is derived
+    /// from the term, so every process computes the same ID without coordination.
     /// </summary>
     private ActivityContext Failover(long term)
     {
@@ -239,7 +250,10 @@ public sealed class ElectionTelemetry
         return new(ActivityTraceId.CreateFromBytes(hash.AsSpan(0, 16)), default, ActivityTraceFlags.Recorded, isRemote: true);
     }
 
-    /// <summary>One measurement of each election, and of those without a series of their own one of each node and store.</summary>
+    /// <summary>
+    /// Yields one measurement per election. Elections that are not tagged with their name are aggregated per node and
+    /// store.
+    /// </summary>
     private static IEnumerable<Measurement<T>> Observe<T>(
         Func<ElectionTelemetry, T> value, Func<IEnumerable<T>, T> together, Func<ElectionTelemetry, bool>? which = null)
         where T : struct
@@ -253,7 +267,10 @@ public sealed class ElectionTelemetry
             yield return new Measurement<T>(together(many.Select(value)), many.First().Tags(false));
     }
 
-    /// <summary>From a millisecond, as long as a renewal takes, to a day, as long as somebody leads: the usual boundaries begin at 5, made for milliseconds.</summary>
+    /// <summary>
+    /// Creates a histogram with buckets from 1 ms (a renewal) to one day (a leadership). The default buckets start at 5
+    /// because they assume milliseconds.
+    /// </summary>
     private static Histogram<double> CreateDuration(string name, string description) => Meter.CreateHistogram(name, "s", description, null, new InstrumentAdvice<double>
     {
         HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 3600, 86400],
@@ -261,8 +278,8 @@ public sealed class ElectionTelemetry
 
     private Activity? Start(string name, long? term = null, ActivityContext trace = default, DateTimeOffset since = default)
     {
-        // A root of its own: whatever activity started the loop, an election must not hang below it for ever; nor may the
-        // spans of others, where nobody listens to its own.
+        // Detach from the ambient activity. Otherwise whichever activity started the loop would be the parent of all
+        // election spans forever, and also of other libraries' spans when this source has no listener.
         if (Activity.Current is not null)
             Activity.Current = null;
         if (_isMuted || !Source.HasListeners())

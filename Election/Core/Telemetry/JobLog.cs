@@ -5,7 +5,7 @@ namespace AspireElection.Telemetry;
 /// <summary>Log messages about schedules, hosted services, waits and migrations.</summary>
 internal static partial class JobLog
 {
-    [LoggerMessage(29, LogLevel.Error, "Election '{Election}': the schedule of job '{Job}' could not be read; '{Schedule}' stays in force")]
+    [LoggerMessage(29, LogLevel.Error, "Election '{Election}': the schedule of job '{Job}' could not be read; '{Schedule}' remains in effect")]
     public static partial void InvalidSchedule(ILogger logger, string job, string election, string schedule, Exception exception);
 
     [LoggerMessage(30, LogLevel.Warning, "Election '{Election}': job '{Job}' has the schedule '{Schedule}': {Problem}")]

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace AspireElection.Telemetry;
 
 /// <summary>
-/// The user's logger for loops that must go on: a log that cannot be written, on a full disk perhaps, would otherwise end the heartbeats
-/// or the observing of a node for good, and cut its stop short.
+/// Wraps the application's logger and suppresses its exceptions. Otherwise a logging failure, such as a full disk,
+/// would permanently stop a node's heartbeat or observer loop, or abort its shutdown.
 /// </summary>
 internal sealed class SteadyLogger : ILogger
 {
@@ -26,7 +26,7 @@ internal sealed class SteadyLogger : ILogger
         }
         catch (Exception)
         {
-            // There is nobody to be told but the logger itself.
+            // There is nowhere to report a failure of the logger itself.
             return false;
         }
     }
@@ -39,7 +39,7 @@ internal sealed class SteadyLogger : ILogger
         }
         catch (Exception)
         {
-            // As above: the line is lost, the election goes on.
+            // Drop the message so that the election keeps running.
         }
     }
 }

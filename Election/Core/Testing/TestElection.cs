@@ -6,11 +6,18 @@ using AspireElection.Timing;
 namespace AspireElection.Testing;
 
 /// <summary>
-/// An election in memory, for tests of what runs on a leader: nobody leads until the test says who. It takes the place of the store:
-/// <c>builder.AddElection("shop").UseStore(test)</c>, or later in a host <c>services.AddKeyedSingleton&lt;IElectionStore&gt;("shop", test)</c>.
-/// It grants the migration lease by itself, so an application that waits for its migrations starts.
+/// An in-memory election store for testing code that runs on the leader. No node leads until the test calls
+/// <see cref="LeadAsync"/>.
 /// </summary>
-/// <param name="clock">By which jobs are due, such as a <c>FakeTimeProvider</c> that the test sets; default: real time. Leases always go by real time.</param>
+/// <remarks>
+/// Register it in place of the real store with <c>builder.AddElection("shop").UseStore(test)</c>, or override the store
+/// of an already configured host with <c>services.AddKeyedSingleton&lt;IElectionStore&gt;("shop", test)</c>. The
+/// migration lease is granted automatically, so an application that waits for its migrations still starts.
+/// </remarks>
+/// <param name="clock">
+/// The clock that determines when jobs are due, such as a <c>FakeTimeProvider</c>. The default is real time. Leases
+/// always use real time.
+/// </param>
 public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memory")
 {
     private readonly InProcessStore _store = new(BootClock.Instance);
@@ -20,13 +27,17 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     private Term? _lost;
 
     /// <inheritdoc/>
-    public override string Promise => "whom the test names leads";
+    public override string Promise => "the test chooses the leader";
 
     internal TimeProvider JobClock => clock ?? BootClock.Instance;
 
-    /// <summary>This node leads now. Who led before has lost the seat.</summary>
-    /// <param name="node">Of a host: <c>host.GetElection("shop")</c>. It is started where it is not.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <summary>
+    /// Makes a node the leader and waits until it leads. The previous leader, if any, loses its lease first.
+    /// </summary>
+    /// <param name="node">
+    /// The node, for example <c>host.GetElection("shop")</c>. It is started if it is not running.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
     public async Task LeadAsync(Candidate node, CancellationToken cancellationToken = default)
     {
         using var detached = CallerContext.Leave();
@@ -44,8 +55,13 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         await node.UntilLeadingAsync(cancellationToken);
     }
 
-    /// <summary>This node loses the seat now, as if the store had taken it away. Nobody leads until the test names somebody.</summary>
-    /// <returns>When the node knows it, and <see cref="Leadership.Lost"/> has fired.</returns>
+    /// <summary>
+    /// Makes a node lose its lease, as if the store had revoked it. The election then has no leader until the next call
+    /// to <see cref="LeadAsync"/>.
+    /// </summary>
+    /// <returns>
+    /// A task that completes when the node has stepped down and <see cref="Leadership.Lost"/> is canceled.
+    /// </returns>
     public async Task LoseAsync(Candidate node, CancellationToken cancellationToken = default)
     {
         using var detached = CallerContext.Leave();
@@ -57,18 +73,23 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var fires = held.Lost.Register(lost.SetResult);
         Volatile.Write(ref _lost, held.Term);
-        // It asks the store at once.
+        // Trigger an immediate renewal, which reports the lease as lost.
         ((INode)node).Doubt();
         await lost.Task.WaitAsync(cancellationToken);
         await _store.ReleaseAsync(held.Term, cancellationToken);
     }
 
-    /// <summary>Runs a job now, whatever its schedule says, and waits for the end of the run.</summary>
+    /// <summary>Runs a job immediately, regardless of its schedule, and waits for the run to finish.</summary>
     /// <param name="node">The leader.</param>
-    /// <param name="job">The job's name.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <returns>What the run left: <see cref="JobState.State"/> and <see cref="JobState.LastError"/> say how it ended.</returns>
-    /// <exception cref="InvalidOperationException">The node does not lead, or has no such job.</exception>
+    /// <param name="job">The name of the job.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>
+    /// The job's state after the run. <see cref="JobState.State"/> and <see cref="JobState.LastError"/> give the
+    /// outcome.
+    /// </returns>
+    /// <exception cref="InvalidOperationException">
+    /// The node is not the leader, or has no job with that name.
+    /// </exception>
     public async Task<JobState> RunJobAsync(Candidate node, string job, CancellationToken cancellationToken = default)
     {
         using var detached = CallerContext.Leave();
@@ -76,16 +97,16 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         if (node.FindJob(job) is not { } run)
             throw new InvalidOperationException($"Node {node.Id.NodeId} has no job '{job}'.");
         var ended = new TaskCompletionSource<JobState>(TaskCreationOptions.RunContinuationsAsynchronously);
-        // One that is under way by its schedule is not the one that is asked for.
+        // Ignore a scheduled run that is already in progress.
         var before = run.Begun;
         run.Left += End;
         try
         {
-            // A new leader reads first what was done before it.
+            // A new leader cannot run jobs until it has loaded their stored state.
             while (!node.TryRunJob(job))
             {
                 if (!node.IsLeader)
-                    throw new InvalidOperationException($"Node {node.Id.NodeId} does not lead; call {nameof(LeadAsync)} before.");
+                    throw new InvalidOperationException($"Node {node.Id.NodeId} is not the leader. Call {nameof(LeadAsync)} first.");
                 await Task.Delay(TimeSpan.FromMilliseconds(5), BootClock.Instance, cancellationToken);
             }
 

@@ -5,7 +5,10 @@ namespace AspireElection.Hosting;
 /// <summary>Disposes an object that the container does not track, as the container would.</summary>
 internal readonly struct Disposal(object? instance) : IAsyncDisposable
 {
-    /// <summary>Blocks on an asynchronous disposal. The container creates services synchronously, and some can only be disposed asynchronously.</summary>
+    /// <summary>
+    /// Blocks on an asynchronous disposal. The container creates services synchronously, and some can only be disposed
+    /// asynchronously.
+    /// </summary>
     public static void Wait(Func<ValueTask> dispose)
     {
         using var detached = CallerContext.Leave();

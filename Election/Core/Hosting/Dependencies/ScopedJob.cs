@@ -4,7 +4,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
 
-/// <summary>A job that is re-created for each run in a separate scope, because it needs scoped services such as a <c>DbContext</c>.</summary>
+/// <summary>
+/// A job that is re-created for each run in a separate scope, because it needs scoped services such as a
+/// <c>DbContext</c>.
+/// </summary>
 internal sealed class ScopedJob<TJob> : ILeaderJob, IReloadableJob
     where TJob : class, ILeaderJob
 {

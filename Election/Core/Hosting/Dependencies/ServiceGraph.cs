@@ -3,17 +3,29 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Answers questions about a class's constructor dependencies from the host's registrations.</summary>
+/// <summary>Analyzes a class's constructor dependencies by using the host's service registrations.</summary>
 internal sealed class ServiceGraph(IServiceCollection registrations, IServiceProvider services)
 {
-    /// <summary>Whether the class needs a scoped service, or a transient one that takes <see cref="IServiceProvider"/>, as a mediator does.</summary>
-    /// <remarks>Trying to create the class would not show this: outside Development, the host shares a scoped service for its whole lifetime without an error.</remarks>
+    /// <summary>
+    /// Whether the class needs a scoped service, or a transient one that takes <see cref="IServiceProvider"/>, as a
+    /// mediator does.
+    /// </summary>
+    /// <remarks>
+    /// Trying to create the class would not show this: outside Development, the host shares a scoped service for its
+    /// whole lifetime without an error.
+    /// </remarks>
     public bool NeedsScope(Type type) => NeedsScope(type, []);
 
-    /// <summary>Why the class cannot be created, or null. It is not created here, because only the leader may have an instance.</summary>
+    /// <summary>
+    /// Returns why the class cannot be created, or null if it can. The class is not instantiated, because only the
+    /// leader may have an instance.
+    /// </summary>
     public string? FindMissingDependency(Type type) => FindMissingDependency(type, []);
 
-    /// <summary>The singletons that are instances of the type, whichever of its interfaces they are registered as. Those that the host itself runs are excluded.</summary>
+    /// <summary>
+    /// Returns the singletons that are instances of the type, under any of its interfaces. Hosted services that the
+    /// host itself runs are excluded.
+    /// </summary>
     public IEnumerable<object> SingletonsOf(Type type, bool includeKeyed) => registrations
         .Where(r => r.Lifetime == ServiceLifetime.Singleton && r.ServiceType.IsAssignableFrom(type) && r.ServiceType != typeof(Microsoft.Extensions.Hosting.IHostedService))
         .Where(r => !r.IsKeyedService || (includeKeyed && r.ServiceKey != KeyedService.AnyKey))
@@ -37,7 +49,10 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
             _ => false,
         });
 
-    /// <summary>Only its result shows which class a factory creates. Mediators register their interfaces this way.</summary>
+    /// <summary>
+    /// Resolves a factory registration to find out which class it creates. Mediators register their interfaces this
+    /// way.
+    /// </summary>
     private Type? ProbeFactory(ServiceDescriptor registration)
     {
         if (registration.ServiceKey == KeyedService.AnyKey)
@@ -76,7 +91,10 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
         }
     }
 
-    /// <summary>The registrations that the container uses for a parameter: all of them for an <see cref="IEnumerable{T}"/>, otherwise the last.</summary>
+    /// <summary>
+    /// The registrations that the container uses for a parameter: all of them for an <see cref="IEnumerable{T}"/>,
+    /// otherwise the last.
+    /// </summary>
     private IEnumerable<ServiceDescriptor> RegistrationsOf(ParameterInfo parameter)
     {
         var key = parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;

@@ -5,13 +5,13 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Hosting;
 
-/// <summary>What the hosted services of one election share.</summary>
-/// <param name="Registrations">In the order in which they were added.</param>
-/// <param name="Graph">The host's registrations.</param>
+/// <summary>The state shared by the hosted services of one election.</summary>
+/// <param name="Registrations">The services, in the order in which they were added.</param>
+/// <param name="Graph">The host's service registrations.</param>
 /// <param name="Scopes">Creates a scope for each start.</param>
 /// <param name="Host">The host's startup timeout and concurrency settings.</param>
-/// <param name="DrainLimit">How long a stop may take.</param>
-/// <param name="Clock">Measures these limits.</param>
+/// <param name="DrainLimit">The time allowed for stopping.</param>
+/// <param name="Clock">The clock for timeouts.</param>
 /// <param name="Logger">The election's logger.</param>
 internal sealed record HostedServices(
     IReadOnlyList<ServiceRegistration> Registrations, ServiceGraph Graph, IServiceScopeFactory Scopes, HostOptions Host, TimeSpan DrainLimit, TimeProvider Clock, ILogger Logger)

@@ -1,13 +1,16 @@
 namespace AspireElection.Hosting;
 
-/// <summary>Orders lifecycle calls as the generic host does: all services complete one phase, in order, before any begins the next.</summary>
+/// <summary>
+/// Orders lifecycle calls as the generic host does: all services complete one phase, in order, before any begins the
+/// next.
+/// </summary>
 /// <param name="services">The number of services.</param>
 /// <param name="phases">The number of phases.</param>
 /// <param name="isConcurrent">Whether the services run a phase concurrently.</param>
 /// <param name="isReversed">Whether the last service goes first.</param>
 internal sealed class PhaseSequence(int services, int phases, bool isConcurrent, bool isReversed)
 {
-    // In the order of the calls.
+    // One entry per lifecycle call, in call order.
     private readonly TaskCompletionSource[] _calls =
         [.. Enumerable.Range(0, services * phases).Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))];
 
@@ -16,7 +19,7 @@ internal sealed class PhaseSequence(int services, int phases, bool isConcurrent,
 
     public void Complete(int service, int phase) => _calls[IndexOf(service, phase)].TrySetResult();
 
-    /// <summary>No other service waits for this one any more.</summary>
+    /// <summary>Marks all phases of a service as complete, so that no other service waits for it.</summary>
     public void Withdraw(int service)
     {
         for (var phase = 0; phase < phases; phase++)

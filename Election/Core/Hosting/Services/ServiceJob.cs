@@ -5,9 +5,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Runs a hosted service as a job that lasts as long as the leadership, with the calls and tokens of the generic host.</summary>
+/// <summary>
+/// Runs a hosted service as a job that lasts as long as the leadership, with the calls and tokens of the generic host.
+/// </summary>
 /// <param name="services">All hosted services of the election.</param>
-/// <param name="position">The index of this one.</param>
+/// <param name="position">The index of this service.</param>
 internal sealed class ServiceJob(HostedServices services, int position) : ILeaderJob
 {
     public ServiceRegistration Registration { get; } = services.Registrations[position];
@@ -16,7 +18,7 @@ internal sealed class ServiceJob(HostedServices services, int position) : ILeade
 
     public JobSchedule Schedule => JobSchedule.WhileLeading;
 
-    /// <summary>Why the service cannot be created, or null.</summary>
+    /// <summary>Returns why the service cannot be created, or null if it can.</summary>
     public string? Validate() => Registration.Validate(services.Graph);
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)

@@ -3,12 +3,15 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Hosting;
 
-/// <summary>The order in which the hosted services of one term start and stop. Each service is a separate job, so that one can restart alone.</summary>
+/// <summary>
+/// The order in which the hosted services of one term start and stop. Each service is a separate job, so that one can
+/// restart alone.
+/// </summary>
 internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, HostOptions host, Leadership held, TimeProvider clock)
 {
     /// <summary>
-    /// How long a start waits for a service that is backing off, or for one from <see cref="ElectionBuilder.AddLeaderService{TService}"/>,
-    /// whose <c>StartAsync</c> may run for the whole term.
+    /// How long a start waits for a service that is backing off, or for one from
+    /// <see cref="ElectionBuilder.AddLeaderService{TService}"/>, whose <c>StartAsync</c> may run for the whole term.
     /// </summary>
     private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(3);
 
@@ -16,7 +19,7 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
     private readonly PhaseSequence _stop = new(services.Count, phases: 4, host.ServicesStopConcurrently, isReversed: true);
     private readonly int[] _isActive = new int[services.Count];
 
-    /// <summary>Makes a service part of the order until the result is disposed.</summary>
+    /// <summary>Includes a service in the ordering until the result is disposed.</summary>
     public IDisposable Join(int service)
     {
         Interlocked.Exchange(ref _isActive[service], 1);
@@ -29,7 +32,7 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
         });
     }
 
-    /// <summary>Makes a start call when it is the service's turn.</summary>
+    /// <summary>Invokes a start phase after the preceding services have completed theirs.</summary>
     public async Task StartAsync(int service, int phase, Func<Task> call, CancellationToken cancellationToken)
     {
         var turn = _start.TurnOf(service, phase);
@@ -44,7 +47,10 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
         _start.Complete(service, phase);
     }
 
-    /// <summary>Makes a stop call when it is the service's turn, or at the deadline. A service that restarts within the term waits for no other.</summary>
+    /// <summary>
+    /// Invokes a stop phase after the preceding services have completed theirs, or at the deadline. A service that
+    /// restarts within the term does not wait for the others.
+    /// </summary>
     public async Task StopAsync(int service, int phase, Func<Task> call, long deadline)
     {
         if (!held.Resigning.IsCancellationRequested)

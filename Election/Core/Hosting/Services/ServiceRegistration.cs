@@ -4,13 +4,15 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.Hosting;
 
 /// <summary>A hosted service that was added to an election.</summary>
-/// <param name="Name">Its name as a job.</param>
-/// <param name="Type">Its class, or the type that the factory returns.</param>
-/// <param name="Factory">Null if the service is created by its constructor, or is a registered singleton.</param>
+/// <param name="Name">The job name of the service.</param>
+/// <param name="Type">The class of the service, or the type that the factory returns.</param>
+/// <param name="Factory">
+/// The factory, or null if the service is created by its constructor or is a registered singleton.
+/// </param>
 /// <param name="RestartsAfterReturn">True for <see cref="ElectionBuilder.AddLeaderService{TService}"/>.</param>
 internal sealed record ServiceRegistration(string Name, Type Type, Func<IServiceProvider, IHostedService>? Factory, bool RestartsAfterReturn)
 {
-    /// <summary>Why the service cannot be created, or null.</summary>
+    /// <summary>Returns why the service cannot be created, or null if it can.</summary>
     public string? Validate(ServiceGraph graph) => Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
 
     /// <summary>Gets the instance for one start. A singleton outlives the term, and the host disposes it.</summary>

@@ -6,7 +6,8 @@ namespace AspireElection.Hosting;
 /// <summary>The lifecycle calls of one start of a hosted service.</summary>
 internal sealed class ServiceRun(IHostedService service, HostedServices services, ServiceOrder order, int position, Leadership held) : IDisposable
 {
-    // BackgroundService links its stopping token to this one. The host never cancels it after the start, so that StopAsync is what ends ExecuteAsync.
+    // BackgroundService links its stopping token to this one. The host never cancels it after the start, so that
+    // StopAsync is what ends ExecuteAsync.
     private readonly CancellationTokenSource _start = new();
     private readonly IHostedLifecycleService? _lifecycle = service as IHostedLifecycleService;
     private CancellationTokenRegistration _whenStopped;
@@ -22,7 +23,7 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
         await using var whenStopped = stopping.Register(_start.Cancel);
         var token = _start.Token;
         await order.StartAsync(position, 0, () => _lifecycle?.StartingAsync(token) ?? Task.CompletedTask, token);
-        // On a dedicated thread, because StartAsync may block and lease renewals need the pool.
+        // Use a dedicated thread, because StartAsync may block and lease renewals need the thread pool.
         await order.StartAsync(position, 1, async () =>
         {
             await ElectionThreads.OfProcess.StartApart(() => service.StartAsync(token));
@@ -33,14 +34,18 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
             await (_lifecycle?.StartedAsync(token) ?? Task.CompletedTask);
             whenStopped.Unregister();
         }, token);
-        // A plain service from AddLeaderService may run its loop on this token, and relies on its cancellation when the term ends.
+        // A plain service from AddLeaderService may run its loop on this token, and relies on its cancellation when the
+        // term ends.
         if (services.Registrations[position].RestartsAfterReturn && service is not BackgroundService)
             _whenStopped = stopping.Register(_start.Cancel);
     }
 
-    /// <summary>Stops and disposes the service. As in the host, a call that throws does not prevent the next, and a service that failed to start is only disposed.</summary>
+    /// <summary>
+    /// Stops and disposes the service. As in the host, a call that throws does not prevent the next, and a service that
+    /// failed to start is only disposed.
+    /// </summary>
     /// <param name="disposal">Disposes the service.</param>
-    /// <param name="collect">Runs a call and keeps its exception.</param>
+    /// <param name="collect">Runs a call and collects its exception.</param>
     public async Task StopAsync(Disposal disposal, Func<Func<Task>, Task> collect)
     {
         if (!_isStarted)
@@ -51,11 +56,13 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
             return;
         }
 
-        // Half of the drain limit is reserved, so that a service that is slow to stop cannot leave the others without time.
+        // Half of the drain limit is reserved, so that a service that is slow to stop cannot leave the others without
+        // time.
         var deadline = services.Clock.After(services.DrainLimit / 2);
         using var limit = new CancellationTokenSource(services.DrainLimit, services.Clock);
         await using var whenLost = held.Lost.Register(limit.Cancel);
-        // Another node may lead from then on, so the work must end even if an overridden StopAsync never reaches the base class.
+        // Another node may lead after the limit, so cancel the work even if an overridden StopAsync never calls the
+        // base class.
         await using var whenOver = limit.Token.Register(_start.Cancel);
         await CallAsync(0, () => _lifecycle?.StoppingAsync(limit.Token) ?? Task.CompletedTask);
         await CallAsync(1, () => service.StopAsync(limit.Token));
@@ -68,7 +75,8 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
         }
 
         await CallAsync(3, () => disposal.DisposeAsync().AsTask());
-        // In the generic host, the end of the process stops a loop that runs on the start token. Here the process may go on.
+        // In the generic host, process exit stops a loop that runs on the start token. Here the process may keep
+        // running.
         if (held.ToldToStopBecause != LossReason.Stopped)
             await collect(_start.CancelAsync);
 
@@ -78,7 +86,7 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
     public void Dispose()
     {
         _whenStopped.Dispose();
-        // The cancellation of the stopping token runs its callbacks one at a time, and may not have reached this one.
+        // The stopping token runs its callbacks one at a time and may not have reached this one yet.
         if (_whenStopped != default)
             _start.Cancel();
         _start.Dispose();

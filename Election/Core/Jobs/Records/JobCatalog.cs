@@ -4,9 +4,9 @@ using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
 
-/// <summary>The jobs that a leader's build has. Earlier releases write no catalog.</summary>
+/// <summary>Lists the jobs that the leader's build contains. Earlier releases do not write a catalog.</summary>
 /// <param name="Term">The leader's fencing token.</param>
-/// <param name="Jobs">The version of each job by its name; null unless the job runs once.</param>
+/// <param name="Jobs">The version of each job by name. The version is null except for run-once jobs.</param>
 internal sealed record JobCatalog(long Term, IReadOnlyDictionary<string, string?> Jobs)
 {
     /// <summary>No job has this key, because a job's name is never empty.</summary>

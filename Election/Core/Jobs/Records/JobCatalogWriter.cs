@@ -6,10 +6,10 @@ namespace AspireElection.Jobs;
 /// <param name="jobs">The jobs of this build.</param>
 /// <param name="ledger">The election's ledger.</param>
 /// <param name="throttle">Limits concurrent requests when a process wins many elections together.</param>
-/// <param name="retryPeriod">The pause after a failure.</param>
+/// <param name="retryPeriod">The delay after a failure.</param>
 internal sealed class JobCatalogWriter(IReadOnlyList<JobRun> jobs, ILedger ledger, SemaphoreSlim throttle, TimeSpan retryPeriod)
 {
-    /// <summary>The jobs of a new term go first.</summary>
+    /// <summary>Lets the jobs of a new term start first.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
 
     public Task BeginAsync(Leadership held)

@@ -4,14 +4,16 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Jobs;
 
-/// <summary>What the leader of one term writes down of one job.</summary>
+/// <summary>Writes the state of one job to the ledger during one term.</summary>
 internal sealed class JobNotes(string job, Leadership held, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
 {
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(1);
 
     private long _nextProgress;
 
-    /// <summary>That a run begins, and how far it is, is tried once: the run itself counts more than what is told of it.</summary>
+    /// <summary>
+    /// Writes a start or progress update without retrying, because the run matters more than its status.
+    /// </summary>
     public async Task TryWriteAsync(JobState state)
     {
         if (await WriteAsync(JobState.KeyPrefix + job, state.ToJson()) is { } trouble)
@@ -27,14 +29,14 @@ internal sealed class JobNotes(string job, Leadership held, ILedger ledger, Time
     }
 
     /// <summary>
-    /// What came of a run: tried again until it is written, as long as the term lasts. A next run does not wait for it, because
-    /// what that leaves behind has all of it.
+    /// Writes the result of a run, retrying for as long as the term lasts. Retries stop when the next run is due,
+    /// because that run's result includes this one.
     /// </summary>
-    /// <param name="state">The state that the run left.</param>
-    /// <param name="runs">The last runs, this one included.</param>
-    /// <param name="versions">The versions that succeeded, if they have to be recorded; otherwise null.</param>
-    /// <param name="nextAt">When the next run is due, as a timestamp.</param>
-    /// <param name="stopping">Whether there will be none.</param>
+    /// <param name="state">The state after the run.</param>
+    /// <param name="runs">The most recent runs, including this one.</param>
+    /// <param name="versions">The versions that succeeded, if they have to be recorded; otherwise, null.</param>
+    /// <param name="nextAt">The timestamp at which the next run is due.</param>
+    /// <param name="stopping">Canceled if there will be no next run.</param>
     public async Task WriteResultAsync(JobState state, IReadOnlyList<PastRun> runs, IReadOnlyList<string>? versions, long nextAt, CancellationToken stopping)
     {
         (string Key, string Value)[] left =
@@ -47,7 +49,7 @@ internal sealed class JobNotes(string job, Leadership held, ILedger ledger, Time
         var isTold = false;
         while (true)
         {
-            // At one time: some stores write down together what comes together.
+            // Write concurrently, because some stores batch concurrent writes.
             var troubles = await Task.WhenAll(left.Select(l => WriteAsync(l.Key, l.Value)));
             if (troubles.OfType<Exception>().FirstOrDefault() is not { } trouble)
                 return;
@@ -61,7 +63,7 @@ internal sealed class JobNotes(string job, Leadership held, ILedger ledger, Time
         }
     }
 
-    /// <summary>Null when it was written.</summary>
+    /// <summary>Returns the exception, or null if the write succeeded.</summary>
     private async Task<Exception?> WriteAsync(string key, string value)
     {
         try
@@ -86,7 +88,7 @@ internal sealed class JobNotes(string job, Leadership held, ILedger ledger, Time
         }
         catch (OperationCanceledException)
         {
-            // The term is over: the next try says so.
+            // The term has ended, which the next attempt detects.
         }
     }
 }

@@ -5,14 +5,16 @@ using AspireElection.Stores;
 namespace AspireElection.Jobs;
 
 /// <summary>Everything that a ledger holds about one job.</summary>
-/// <param name="State">Null if the job has none, or it is damaged.</param>
-/// <param name="Runs">The last runs, oldest first.</param>
+/// <param name="State">The state, or null if it is missing or corrupt.</param>
+/// <param name="Runs">The most recent runs, oldest first.</param>
 /// <param name="Versions">The recent versions that succeeded, oldest first.</param>
 internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, IReadOnlyList<string> Versions)
 {
     public const int VersionsKept = 50;
 
-    /// <summary>Earlier releases neither overwrite this key nor mistake its value, an array, for a job's state.</summary>
+    /// <summary>
+    /// Earlier releases neither overwrite this key nor mistake its value, an array, for a job's state.
+    /// </summary>
     public const string VersionsSuffix = "/versions";
 
     public bool IsSkipped => State?.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal) == true;

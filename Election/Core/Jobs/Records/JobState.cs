@@ -7,68 +7,85 @@ using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
-/// <summary>What the whole cluster knows of a job; kept in the election's ledger.</summary>
+/// <summary>The cluster-wide state of a job, stored in the election's ledger.</summary>
 public sealed record JobState
 {
-    /// <summary>Where job states stand in the ledger.</summary>
+    /// <summary>The prefix of the ledger keys that hold job states.</summary>
     public const string KeyPrefix = "jobs/";
 
-    /// <summary>How many durations are kept.</summary>
+    /// <summary>The maximum number of entries in <see cref="DurationsMs"/>.</summary>
     public const int DurationsKept = 20;
 
-    /// <summary>How many characters of an error are kept.</summary>
+    /// <summary>The maximum length of <see cref="LastError"/>, in characters.</summary>
     public const int LongestError = 4000;
 
     internal const string Removed = "removed: the leader's build does not have this job";
 
-    /// <summary>The job's name.</summary>
+    /// <summary>Gets the name of the job.</summary>
     public required string Job { get; init; }
 
-    /// <summary>Its schedule in words.</summary>
+    /// <summary>Gets a description of the schedule, for display.</summary>
     public required string Schedule { get; init; }
 
-    /// <summary><c>waiting</c>, <c>running</c>, <c>done</c>, <c>failed</c>, or <c>skipped: </c> or <c>removed: </c> followed by the reason.</summary>
+    /// <summary>
+    /// Gets the status: <c>waiting</c>, <c>running</c>, <c>done</c>, <c>failed</c>, or <c>skipped: </c> or <c>removed:
+    /// </c> followed by the reason.
+    /// </summary>
     [AllowNull]
     public string State { get; init => field = value ?? "waiting"; } = "waiting";
 
-    /// <summary>When the last run started, by the wall clock of its node; null before the first.</summary>
+    /// <summary>
+    /// Gets the start time of the last run, by the wall clock of its node, or null before the first run.
+    /// </summary>
     public DateTimeOffset? LastRun { get; init; }
 
-    /// <summary>How long the last ended run took, in milliseconds; null before the first end.</summary>
+    /// <summary>Gets the duration of the last finished run in milliseconds, or null if no run has finished.</summary>
     public double? LastDurationMs { get; init; }
 
-    /// <summary>How long each of the last ended runs took, in milliseconds, oldest first; at most <see cref="DurationsKept"/>.</summary>
+    /// <summary>
+    /// Gets the durations of up to <see cref="DurationsKept"/> recently finished runs in milliseconds, oldest first.
+    /// </summary>
     [AllowNull]
     public IReadOnlyList<double> DurationsMs { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// When the next run is due, by the wall clock of the node that wrote this and at the earliest under a leader; null
-    /// when none is planned.
+    /// Gets the time at which the next run is due, by the wall clock of the node that wrote this state, or null if no
+    /// run is planned. The run starts later if there is no leader at that time.
     /// </summary>
     public DateTimeOffset? NextRun { get; init; }
 
-    /// <summary>The term of the last run, 0 before the first.</summary>
+    /// <summary>Gets the term of the last run, or 0 before the first run.</summary>
     public long LastTerm { get; init; }
 
-    /// <summary>The node of the last run; null before the first.</summary>
+    /// <summary>Gets the ID of the node that executed the last run, or null before the first run.</summary>
     public string? LastNode { get; init; }
 
-    /// <summary>The error of the last run, cut after <see cref="LongestError"/> characters; null when it did not fail.</summary>
+    /// <summary>
+    /// Gets the error message of the last run, truncated to <see cref="LongestError"/> characters, or null if the run
+    /// did not fail.
+    /// </summary>
     public string? LastError { get; init; }
 
-    /// <summary>Ended runs of the whole cluster; skipped and interrupted ones do not count.</summary>
+    /// <summary>Gets the number of finished runs across the cluster, excluding skipped and interrupted runs.</summary>
     public long Runs { get; init; }
 
-    /// <summary>How far a running one says it is, 0 to 1; null when it does not say.</summary>
+    /// <summary>
+    /// Gets the progress that the current run reported, from 0 to 1, or null if it has reported none.
+    /// </summary>
     public double? Progress { get; init; }
 
-    /// <summary>The version that has succeeded, for a job that runs once.</summary>
+    /// <summary>Gets the version that succeeded, for a run-once job.</summary>
     public string? DoneVersion { get; init; }
 
-    /// <summary>How many runs in a row were interrupted, because their leader was stopped, killed or cut off.</summary>
+    /// <summary>
+    /// Gets the number of consecutive runs that were interrupted because their leader was stopped, killed or
+    /// disconnected.
+    /// </summary>
     public int Interrupted { get; init; }
 
-    /// <summary>The last runs, oldest first; at most <see cref="PastRun.Kept"/>. They are kept beside this state.</summary>
+    /// <summary>
+    /// Gets up to <see cref="PastRun.Kept"/> recent runs, oldest first. They are stored under a separate ledger key.
+    /// </summary>
     [JsonIgnore]
     public IReadOnlyList<PastRun> LastRuns { get; init; } = [];
 
@@ -97,7 +114,7 @@ public sealed record JobState
 
     private static DateTimeOffset? Reasonable(DateTimeOffset? time) => time is { Year: >= 2000 and < 2200 } ? time : null;
 
-    /// <summary>The state after a run that ended by itself, well or not.</summary>
+    /// <summary>Returns the state after a run that finished, successfully or not, without being interrupted.</summary>
     internal JobState Ended(TimeSpan took) => this with
     {
         LastDurationMs = took.TotalMilliseconds,
@@ -105,19 +122,25 @@ public sealed record JobState
         Runs = Runs + 1,
     };
 
-    /// <summary>A write that was given up may arrive after the result of a job that runs once. Its last runs then know better than this.</summary>
+    /// <summary>
+    /// Whether an abandoned write arrived late and overwrote the success of a run-once job, which the run history still
+    /// shows.
+    /// </summary>
     internal bool HidesSuccess(string version, IReadOnlyList<PastRun> runs) => DoneVersion != version
         && runs is [.., { Outcome: JobRun.Done } last] && last.Version == version && last.Term == LastTerm && last.Started >= LastRun;
 
-    /// <summary>Whether this is the delayed record of a run's start, which has overwritten the result of the same run.</summary>
+    /// <summary>
+    /// Whether this is the delayed record of a run's start, which has overwritten the result of the same run.
+    /// </summary>
     internal bool HidesCompletion(IReadOnlyList<PastRun> runs) =>
         State == "running" && runs is [.., { Outcome: JobRun.Done } last] && last.Term == LastTerm && last.Started == LastRun;
 
     internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
 
     /// <summary>
-    /// Null for what is no state: one damaged value must not keep all jobs of a leader from running. Others may write into the ledger, so
-    /// a time out of all reason is none: to reckon with it would fail.
+    /// Parses a state, or returns null if it is invalid, so that one corrupt value does not stop all of a leader's
+    /// jobs. Other applications can write to the ledger, so implausible times, which would overflow in calculations,
+    /// are discarded.
     /// </summary>
     internal static JobState? FromJson(string json)
     {
@@ -136,7 +159,7 @@ public sealed record JobState
     }
 }
 
-// Others may write into the ledger: a name or a schedule that is null would be met by whoever shows it.
+// Other applications can write to the ledger, so reject a null name or schedule before it reaches the page.
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(JobState))]
 internal sealed partial class JobStateJson : JsonSerializerContext;

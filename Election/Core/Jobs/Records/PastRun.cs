@@ -4,43 +4,55 @@ using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
 
-/// <summary>A run of a job that is over.</summary>
+/// <summary>Describes a past run of a job.</summary>
 public sealed record PastRun
 {
-    /// <summary>How many are kept of each job.</summary>
+    /// <summary>The number of runs that are retained per job.</summary>
     public const int Kept = 20;
 
-    /// <summary>How many characters of an error are kept: the whole one is the job's last error.</summary>
+    /// <summary>
+    /// The maximum length of <see cref="Error"/>, in characters. <see cref="JobState.LastError"/> keeps more of the
+    /// latest error.
+    /// </summary>
     public const int LongestError = 300;
 
-    /// <summary>What follows the name of the job's state in the ledger.</summary>
+    /// <summary>Appended to the ledger key of the job's state to form the key of its runs.</summary>
     internal const string KeySuffix = "/runs";
 
-    /// <summary>When it started, by the wall clock of its node.</summary>
+    /// <summary>Gets the start time of the run, by the wall clock of its node.</summary>
     public required DateTimeOffset Started { get; init; }
 
-    /// <summary>Its node.</summary>
+    /// <summary>Gets the ID of the node that executed the run.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Its term.</summary>
+    /// <summary>Gets the term in which the run was executed.</summary>
     public required long Term { get; init; }
 
-    /// <summary>The version of a job that runs once; null for other jobs, and where its leader did not write it down.</summary>
+    /// <summary>
+    /// Gets the version of a run-once job. The value is null for other jobs, or if the leader did not record it.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Version { get; init; }
 
-    /// <summary><c>done</c>, <c>failed</c>, <c>interrupted</c> when its leader was stopped, killed or cut off, or <c>stopped</c> for a service that ended with its leadership.</summary>
+    /// <summary>
+    /// Gets the outcome: <c>done</c>, <c>failed</c>, <c>interrupted</c> (the leader was stopped, killed or
+    /// disconnected) or <c>stopped</c> (a service that ended with its leadership).
+    /// </summary>
     public required string Outcome { get; init; }
 
-    /// <summary>How long it took, in milliseconds; null when its node did not live to say so.</summary>
+    /// <summary>Gets the duration in milliseconds, or null if the node stopped before recording it.</summary>
     public double? DurationMs { get; init; }
 
-    /// <summary>Its error, cut after <see cref="LongestError"/> characters; null when it did not fail.</summary>
+    /// <summary>
+    /// Gets the error message, truncated to <see cref="LongestError"/> characters, or null if the run did not fail.
+    /// </summary>
     public string? Error { get; init; }
 
     internal static string ToJson(IReadOnlyList<PastRun> runs) => JsonSerializer.Serialize(runs, PastRunsJson.Default.IReadOnlyListPastRun);
 
-    /// <summary>None for what cannot be read: at worst a job runs again.</summary>
+    /// <summary>
+    /// Parses the runs, or returns an empty list if they are corrupt. At worst, a job then runs again.
+    /// </summary>
     internal static IReadOnlyList<PastRun> FromJson(string? json)
     {
         var runs = json is null ? null : ForeignJson.Parse(json, PastRunsJson.Default.IReadOnlyListPastRun);

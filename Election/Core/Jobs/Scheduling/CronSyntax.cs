@@ -23,7 +23,10 @@ internal static partial class CronSyntax
         return CronExpression.Parse(FullName().Replace(expression, name => name.Value[..3]), fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
     }
 
-    /// <summary>A warning if the expression has Quartz's <c>?</c> and weekday numbers, which Quartz counts from 1 for Sunday; otherwise null.</summary>
+    /// <summary>
+    /// A warning if the expression has Quartz's <c>?</c> and weekday numbers, which Quartz counts from 1 for Sunday;
+    /// otherwise null.
+    /// </summary>
     public static string? CheckWeekdays(string expression)
     {
         var weekdays = expression[(expression.LastIndexOf(' ') + 1)..];

@@ -1,18 +1,27 @@
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// When a run that failed is tried again: after a pause that doubles each time, and never later than the job's next due time.
+/// The retry policy and time limit of a job. A failed run is retried after a delay that doubles with each failure, but
+/// never later than the job's next scheduled run.
 /// </summary>
 public sealed record JobRetry
 {
-    /// <summary>First after 1 s, then after pauses of up to 5 minutes, until a run succeeds.</summary>
+    /// <summary>
+    /// Gets the default policy, which retries until a run succeeds, with delays that double from 1 second to 5 minutes.
+    /// </summary>
     public static JobRetry Default { get; } = new();
 
-    /// <summary>A failed run is not repeated. The job runs again when it is due, and one that runs once under the next leader.</summary>
+    /// <summary>
+    /// Gets a policy that never retries. The job runs again at its next scheduled time or, for a run-once job, under
+    /// the next leader.
+    /// </summary>
     public static JobRetry Never { get; } = new() { MostTimes = 0 };
 
-    /// <summary>How often a failed run is repeated before the job waits until it is due; null for no limit.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is below 0.</exception>
+    /// <summary>
+    /// Gets the maximum number of retries before the job waits for its next scheduled run. The default is null, which
+    /// means no limit.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public int? MostTimes
     {
         get;
@@ -23,24 +32,29 @@ public sealed record JobRetry
         }
     }
 
-    /// <summary>The pause after the first failure, above 0.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is 0 or less.</exception>
+    /// <summary>Gets the delay before the first retry. The default is 1 second.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
     public TimeSpan FirstPause { get; init => field = AboveZero(value); } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest pause, above 0.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is 0 or less.</exception>
+    /// <summary>Gets the maximum delay between retries. The default is 5 minutes.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
     public TimeSpan LongestPause { get; init => field = AboveZero(value); } = TimeSpan.FromMinutes(5);
 
-    /// <summary>How long one run may take, above 0: then its token is cancelled, and it has failed. Null for no limit.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is 0 or less.</exception>
+    /// <summary>
+    /// Gets the maximum duration of one run, after which its token is canceled and the run fails. The default is null,
+    /// which means no limit.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
     public TimeSpan? TimeLimit { get; init => field = value is { } limit ? AboveZero(limit) : null; }
 
-    /// <summary>The pause after so many failures in a row; null when there were too many.</summary>
+    /// <summary>
+    /// Returns the delay after the given number of consecutive failures, or null if the retries are exhausted.
+    /// </summary>
     internal TimeSpan? PauseAfter(int failures)
     {
         if (failures > MostTimes)
             return null;
-        // In seconds: so many doublings would leave the range of a duration.
+        // Calculate with doubles, because repeated doubling would overflow a TimeSpan.
         var seconds = FirstPause.TotalSeconds * Math.Pow(2, failures - 1);
         return seconds < LongestPause.TotalSeconds ? TimeSpan.FromSeconds(seconds) : LongestPause;
     }

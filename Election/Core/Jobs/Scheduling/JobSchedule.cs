@@ -3,7 +3,7 @@ using Cronos;
 
 namespace AspireElection.Jobs;
 
-/// <summary>When a job runs.</summary>
+/// <summary>Specifies when a job runs: once, at an interval or on a cron schedule.</summary>
 public sealed record JobSchedule
 {
     private readonly CronExpression? _hours;
@@ -16,27 +16,27 @@ public sealed record JobSchedule
 
     private JobSchedule(string expression, CronExpression hours, TimeZoneInfo zone) => (Expression, _hours, Zone) = (expression, hours, zone);
 
-    /// <summary>Begins with each leadership and lasts as long.</summary>
+    /// <summary>The schedule of a hosted service, which starts with each term and runs until the term ends.</summary>
     internal static JobSchedule WhileLeading { get; } = new(null, null);
 
-    /// <summary>What has to succeed once in the whole cluster; null for a job that runs again and again.</summary>
+    /// <summary>Gets the version that must succeed once in the cluster, or null for a recurring job.</summary>
     public string? Version { get; }
 
-    /// <summary>From one run to the next; null for a job without a period.</summary>
+    /// <summary>Gets the interval between runs, or null if this is not an interval schedule.</summary>
     public TimeSpan? Period { get; }
 
-    /// <summary>The cron expression; null for a job without one.</summary>
+    /// <summary>Gets the cron expression, or null if this is not a cron schedule.</summary>
     public string? Expression { get; }
 
-    /// <summary>The time zone of the cron expression; null for a job without one.</summary>
+    /// <summary>Gets the time zone of the cron expression, or null if this is not a cron schedule.</summary>
     public TimeZoneInfo? Zone { get; }
 
     /// <summary>
-    /// Runs until it has succeeded once for this version, whichever leader that was under. One that fails is tried again
-    /// (<see cref="ILeaderJob.Retry"/>).
+    /// Creates a schedule that runs the job until it has succeeded once for the given version, under any leader. A
+    /// failed run is retried according to <see cref="ILeaderJob.Retry"/>.
     /// </summary>
-    /// <param name="version">What has to be done; another text than the one that has succeeded is run anew.</param>
-    /// <exception cref="ArgumentException"><paramref name="version"/> is null or empty: what has never run has no version either, so it never would.</exception>
+    /// <param name="version">Identifies the work. Change it to make the job run again.</param>
+    /// <exception cref="ArgumentException"><paramref name="version"/> is null or empty.</exception>
     public static JobSchedule Once(string version)
     {
         ArgumentException.ThrowIfNullOrEmpty(version);
@@ -44,11 +44,13 @@ public sealed record JobSchedule
     }
 
     /// <summary>
-    /// Runs each <paramref name="period"/>. The last run is kept where the election lives, so that a new leader
-    /// neither repeats nor skips one.
+    /// Creates a schedule that runs the job at a fixed interval. The last run is recorded in the store, so a new leader
+    /// neither repeats nor skips a run.
     /// </summary>
-    /// <param name="period">From one run to the next, above 0; a run that takes longer is followed by the next at once.</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="period"/> is 0 or less.</exception>
+    /// <param name="period">
+    /// The interval between runs. If a run takes longer, the next one starts as soon as it finishes.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="period"/> is zero or negative.</exception>
     public static JobSchedule Every(TimeSpan period)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(period, TimeSpan.Zero);
@@ -56,14 +58,19 @@ public sealed record JobSchedule
     }
 
     /// <summary>
-    /// Runs at the times of a cron expression, such as <c>0 2 * * *</c> for 02:00 every night. If occurrences passed without a leader, the job runs once to catch up.
+    /// Creates a schedule from a cron expression, such as <c>0 2 * * *</c> for 02:00 every night. If occurrences were
+    /// missed while there was no leader, the job runs once to catch up.
     /// </summary>
     /// <remarks>
-    /// Weekdays count from 0 for Sunday. If the day of the month and the day of the week are both restricted, both must match. A time that daylight saving
-    /// skips runs right after the gap. In the repeated autumn hour a fixed time runs once, and an interval such as <c>*/15</c> runs in both passes.
+    /// Weekdays count from 0 for Sunday. If the day of the month and the day of the week are both restricted, both must
+    /// match. A time that daylight saving skips runs right after the gap. In the repeated autumn hour a fixed time runs
+    /// once, and an interval such as <c>*/15</c> runs in both passes.
     /// </remarks>
-    /// <param name="expression">Minute, hour, day of the month, month and day of the week. With six fields, the first is the second.</param>
-    /// <param name="timeZone">An IANA time zone ID, such as <c>Europe/Berlin</c>. Default UTC.</param>
+    /// <param name="expression">
+    /// Five fields: minute, hour, day of the month, month and day of the week. An optional sixth field at the start
+    /// specifies seconds.
+    /// </param>
+    /// <param name="timeZone">An IANA time zone ID, such as <c>Europe/Berlin</c>. The default is UTC.</param>
     /// <exception cref="ArgumentException">The expression is invalid, or the time zone was not found.</exception>
     public static JobSchedule Cron(string expression, string timeZone = "UTC")
     {
@@ -75,7 +82,7 @@ public sealed record JobSchedule
         }
         catch (CronFormatException wrong)
         {
-            throw new ArgumentException($"'{expression}' is no cron expression: {wrong.Message}", nameof(expression), wrong);
+            throw new ArgumentException($"'{expression}' is not a valid cron expression: {wrong.Message}", nameof(expression), wrong);
         }
         catch (TimeZoneNotFoundException missing)
         {
@@ -88,7 +95,10 @@ public sealed record JobSchedule
         }
     }
 
-    /// <summary><c>once</c>, <c>every 10s</c>, the cron expression with its time zone, or <c>while leading</c> for a service.</summary>
+    /// <summary>
+    /// Returns <c>once</c>, an interval such as <c>every 10s</c>, the cron expression with its time zone, or <c>while
+    /// leading</c> for a service.
+    /// </summary>
     public override string ToString() => this switch
     {
         { Version: not null } => "once",
@@ -99,6 +109,6 @@ public sealed record JobSchedule
 
     internal bool IsWhileLeading => this == WhileLeading;
 
-    /// <summary>Of a cron expression: its next time after another; null when there is none.</summary>
+    /// <summary>Returns the next cron occurrence after the given time, or null if there is none.</summary>
     internal DateTimeOffset? NextAfter(DateTimeOffset time) => _hours!.GetNextOccurrence(time, Zone!);
 }

@@ -4,7 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Jobs;
 
-/// <summary>The last valid schedule and retry policy of a job. Both are the application's properties, which can change or throw when its configuration is reloaded.</summary>
+/// <summary>
+/// The last valid schedule and retry policy of a job. Both are the application's properties, which can change or throw
+/// when its configuration is reloaded.
+/// </summary>
 internal sealed class JobSettings(ILeaderJob job, TimeProvider clock, ILogger logger)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
@@ -32,7 +35,7 @@ internal sealed class JobSettings(ILeaderJob job, TimeProvider clock, ILogger lo
         }
     }
 
-    /// <summary>Checks for a change, if that is due.</summary>
+    /// <summary>Checks for a changed schedule if the poll interval has elapsed.</summary>
     public async ValueTask PollAsync(string election)
     {
         if (clock.GetTimestamp() < PollAt)

@@ -3,7 +3,9 @@ using System.Globalization;
 namespace AspireElection.Jobs;
 
 /// <summary>The sources from which a process can load time zones. Explains why a time zone was not found.</summary>
-/// <param name="IsWindows">Windows has its own time zone IDs, and .NET maps IANA IDs to them with ICU. Other systems read tzdata files.</param>
+/// <param name="IsWindows">
+/// Windows has its own time zone IDs, and .NET maps IANA IDs to them with ICU. Other systems read tzdata files.
+/// </param>
 /// <param name="IsInvariant">Whether globalization-invariant mode is on, in which .NET does not load ICU.</param>
 /// <param name="ResolvesIanaIds">Whether a well-known IANA ID is found.</param>
 internal sealed record TimeZoneSupport(bool IsWindows, bool IsInvariant, bool ResolvesIanaIds)

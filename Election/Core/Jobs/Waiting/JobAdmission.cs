@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Which work may run on a candidate that <see cref="Candidate.WaitForJobAsync"/> started ahead of its host.</summary>
+/// <summary>
+/// Controls which work may run on a candidate that <see cref="Candidate.WaitForJobAsync"/> started before its host.
+/// </summary>
 internal sealed class JobAdmission
 {
     private readonly TaskCompletionSource _all = new(TaskCreationOptions.RunContinuationsAsynchronously);

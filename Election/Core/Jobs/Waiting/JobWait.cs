@@ -4,19 +4,19 @@ using AspireElection.Timing;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// One wait for a job that runs on the leader. If the leader's build does not have the job, this node requests the leadership to run it,
-/// and returns the leadership if the run fails.
+/// Waits for a job that runs on the leader. If the leader's build does not have the job, this node requests a handover
+/// to run it, and yields leadership again if the run fails.
 /// </summary>
 internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJobs jobs, JobRun job)
 {
     private static readonly TimeSpan LongestPollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A leader that has the job shows it within this time, by its catalog or by a run.</summary>
+    /// <summary>A leader that has the job records a catalog or a run within this time.</summary>
     private static readonly TimeSpan CatalogTimeout = TimeSpan.FromSeconds(2);
 
     private readonly WaitLog _log = new(job.Name, context.Election, context.Clock, context.Logger);
 
-    // These would run before the job, so their failure also blocks it.
+    // Earlier run-once jobs run before the awaited job, so their failure also blocks it.
     private readonly string[] _required = [.. jobs.All.TakeWhile(j => j != job).Where(j => j.Settings.Schedule.Version is not null).Select(j => j.Name), job.Name];
     private IDisposable? _handoverRequest;
     private Task _yielding = Task.CompletedTask;
@@ -31,7 +31,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
 
     private TimeProvider Clock => context.Clock;
 
-    /// <summary>A leader learns of a request from the heartbeats, which takes up to this long.</summary>
+    /// <summary>The maximum time that a leader needs to learn of a handover request from the heartbeats.</summary>
     private TimeSpan HandoverTime => context.Times.Lease * 3;
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -97,7 +97,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     private string ActAsFollower(IReadOnlyDictionary<string, string> entries, JobRecord record)
     {
         if (node.Leader is not { } leader)
-            return "no node leads";
+            return "there is no leader";
         if (LeaderHasJob(leader, entries, record) is not { } leaderHasJob)
             return Describe(record);
         if (leaderHasJob || IsDueMuchLater(record))
@@ -112,7 +112,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         return $"the build of the leader, {leader.NodeId}, does not have this job or version, so this node has requested a handover";
     }
 
-    /// <summary>Null while it is too early to know.</summary>
+    /// <summary>Returns whether the leader's build has the job, or null if it is too early to know.</summary>
     private bool? LeaderHasJob(Leader leader, IReadOnlyDictionary<string, string> entries, JobRecord record)
     {
         if (_leader.Term != leader.Term)
@@ -124,7 +124,9 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         return Clock.GetElapsedTime(_leader.Since) < CatalogTimeout ? null : record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
     }
 
-    /// <summary>Leading until then would keep the other builds' work from running for no purpose.</summary>
+    /// <summary>
+    /// Whether the next run is so far away that leading until then would needlessly block the work of other builds.
+    /// </summary>
     private bool IsDueMuchLater(JobRecord record) => NextRun(record) - jobs.Clock.GetUtcNow() > HandoverTime;
 
     private DateTimeOffset? NextRun(JobRecord record) =>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Logs what a wait is waiting for: when the reason changes, and as a warning while the wait goes on.</summary>
+/// <summary>Logs why a wait for a job is blocked: whenever the reason changes, and periodically as a warning.</summary>
 internal sealed class WaitLog(string job, string election, TimeProvider clock, ILogger logger)
 {
     private static readonly TimeSpan FirstWarning = TimeSpan.FromSeconds(10);

@@ -3,12 +3,17 @@ using AspireElection.Timing;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Lets an election live in a folder.</summary>
+/// <summary>Extension methods for running an election on the file store.</summary>
 public static class FileElectionExtensions
 {
-    /// <summary>Elects through files: for processes of one machine.</summary>
-    /// <param name="election">The election.</param>
-    /// <param name="folder">The same for all nodes; default: <see cref="FileStore.DefaultFolder"/>.</param>
+    /// <summary>
+    /// Uses the file store, which elects a leader among the processes of one machine and needs no server.
+    /// </summary>
+    /// <param name="election">The election builder.</param>
+    /// <param name="folder">
+    /// A local folder that all nodes share. The default is <see cref="FileStore.DefaultFolder"/>.
+    /// </param>
+    /// <returns>The builder, for chaining.</returns>
     public static ElectionBuilder UseFile(this ElectionBuilder election, string? folder = null)
     {
         ArgumentNullException.ThrowIfNull(election);

@@ -2,7 +2,10 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>How a follower waits in a folder: it keeps a file in the line, and reads the last term when the folder changes and once a retry period.</summary>
+/// <summary>
+/// A candidate's entry in the file store's queue. It keeps a waiter file open, and reads the latest term when the
+/// folder changes and once per retry period.
+/// </summary>
 internal sealed class FilePlaceInLine(ISeatFolder folder, TermFiles terms, WaitingLine line, TimeProvider clock, Candidacy candidacy) : IPlaceInLine
 {
     private IDisposable? _listening;
@@ -26,7 +29,7 @@ internal sealed class FilePlaceInLine(ISeatFolder folder, TermFiles terms, Waiti
 
     public async ValueTask<Prospect> LookAsync(CancellationToken cancellationToken)
     {
-        // Whoever was faster needs a moment to write its term.
+        // The candidate that won the race needs a moment to write its term.
         if (Interlocked.Exchange(ref _wasRefused, false))
             return Prospect.NotYet(clock.After(Prospect.TurnOf(candidacy.LeaseDuration) / 10));
         var polls = !Interlocked.Exchange(ref _wasTold, false) && clock.GetTimestamp() >= _pollAt;
@@ -69,13 +72,14 @@ internal sealed class FilePlaceInLine(ISeatFolder folder, TermFiles terms, Waiti
         if (last.Number == 0 || successor == place)
             return new Prospect(long.MinValue, lostUntil, LookAgainAt: _pollAt);
 
-        // A term of its own is waited out as well: it is of an attempt that failed halfway, or was written late into a folder that was emptied
-        // meanwhile. In either case it says nothing about whoever holds the term below it, and may have renewed that just before.
+        // The candidate also waits out its own term. Such a file comes from an attempt that failed halfway, or was
+        // written late into a folder that had been emptied. Either way, the holder of the previous term may have just
+        // renewed.
         var lease = last.Record?.Lease ?? candidacy.LeaseDuration;
         var turn = Prospect.TurnOf(lease);
         var reserved = successor is not null && await line.IsAliveAsync(successor) ? turn : TimeSpan.Zero;
         var freeAt = last.SeenAt + (last.Record is { Released: true } ? reserved : lease).ToTicksOf(clock);
-        // The line need not be ranked before then.
+        // The queue does not need to be ranked until the lease is free.
         return clock.GetTimestamp() < freeAt
             ? Prospect.NotYet(Math.Min(freeAt, _pollAt))
             : new Prospect(freeAt, lostUntil, await line.AheadAsync(place, successor), turn / 5, _pollAt);

@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Files;
 
-/// <summary>The seat of one election in a folder.</summary>
+/// <summary>The lease of one election in the file store.</summary>
 internal sealed class FileSeat(ISeatFolder folder, TimeProvider clock)
 {
     private readonly TermFiles _terms = new(folder, clock);
@@ -12,7 +12,7 @@ internal sealed class FileSeat(ISeatFolder folder, TimeProvider clock)
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan lease) =>
         await _terms.RewriteAsync(term, r => r with { Lease = lease }) ? RenewAnswer.Renewed : RenewAnswer.Lost;
 
-    /// <summary>The hand-over: the term's file says that it was given back, and names the best waiter.</summary>
+    /// <summary>Marks the term's file as released and names the highest-ranked waiter as the successor.</summary>
     public async ValueTask ReleaseAsync(Term term)
     {
         var best = await _line.BestAsync();

@@ -2,13 +2,16 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>Watches a seat in a folder: it reads the last term when the folder changes, and five times a lease because news can be lost.</summary>
+/// <summary>
+/// Watches a lease in the file store. It reads the latest term when the folder changes, and also five times per lease
+/// duration because notifications can be lost.
+/// </summary>
 internal sealed class FileSeatWatch(ISeatFolder folder, TermFiles terms, TimeProvider clock, ObservedSeat seat) : SeatWatch(seat, clock)
 {
-    /// <summary>An observer looks as often as a follower does by default.</summary>
+    /// <summary>Matches the maximum default retry period of a follower.</summary>
     private static readonly TimeSpan LongestPeriod = TimeSpan.FromSeconds(2);
 
-    /// <summary>While no term tells the lease.</summary>
+    /// <summary>Used until a term file provides the lease duration.</summary>
     private static readonly TimeSpan AssumedLease = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _clock = clock;
@@ -21,7 +24,7 @@ internal sealed class FileSeatWatch(ISeatFolder folder, TermFiles terms, TimePro
     {
         _listening ??= folder.Listen(Set);
         var last = await terms.LookAsync();
-        // Nothing is told of a term whose holder has not written yet: it may still withdraw.
+        // Do not publish a term whose file is still empty, because its creator may yet withdraw it.
         if (_told is null || (!last.SameAs(_told) && (last.Number == 0 || last.Record is not null)))
         {
             if (!woken && _told is not null)

@@ -3,21 +3,29 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>The embedded default: elections in a folder, for the processes of one host. Needs no server.</summary>
+/// <summary>
+/// An election store that uses files in a local folder to elect a leader among the processes of one machine. It needs
+/// no server.
+/// </summary>
 /// <remarks>
 /// <para>
-/// Each term is a numbered file that is created exclusively; renewals rewrite it; everybody counts the end of a lease
-/// from its own first sight of a version, by its own clock. There is no lock that a stopped process could keep.
-/// <see cref="TermFiles"/> says why no two ever hold the seat.
+/// Each term is a numbered file that is created exclusively and rewritten on every renewal. Each node measures the
+/// lease by its own clock, from when it first sees a version of the file. There is no lock that a suspended process
+/// could hold. <see cref="TermFiles"/> explains why there is never more than one holder.
 /// </para>
 /// <para>
-/// The first campaign after a crash of all nodes waits one lease: nobody can know how long ago the holder fell silent.
-/// The folder is on a local file system of one host, where containers may share it; network file systems, and folders
-/// shared with a virtual machine, promise less than is needed here. Files are removed by hand only while no node runs.
+/// After all nodes crash, the first campaign waits one lease duration, because it cannot know when the last holder
+/// stopped. The folder must be on a local file system, which containers on that machine may share. Network file systems
+/// and folders shared with a virtual machine do not give the required guarantees. Delete files manually only while no
+/// node is running.
 /// </para>
 /// </remarks>
-/// <param name="directory">The store lives in its subfolder <c>aspire-election</c>, made when first used.</param>
-/// <param name="clock">Decides when a lease ends; its wall clock numbers the terms and dates the members.</param>
+/// <param name="directory">
+/// The parent folder. The store creates the subfolder <c>aspire-election</c> in it on first use.
+/// </param>
+/// <param name="clock">
+/// The clock that measures leases. Its wall clock is used for fencing tokens and member timestamps.
+/// </param>
 public sealed class FileStore(string directory, TimeProvider clock) : IElectionStore, IStoreClock
 {
     private readonly StoreFolder _folder = new(directory, clock);
@@ -27,21 +35,29 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     private Observations? _observations;
     private FolderWatch? _watch;
 
-    /// <summary>Elections in a folder that all processes of the machine share; <see cref="DefaultFolder"/> where none is named.</summary>
+    /// <summary>Initializes a new instance that uses the system's boot clock.</summary>
+    /// <param name="directory">A local folder that all nodes share. The default is <see cref="DefaultFolder"/>.</param>
     public FileStore(string? directory = null)
         : this(directory ?? DefaultFolder, BootClock.Instance)
     {
     }
 
-    /// <summary>
-    /// Where elections live when nobody says: in the system's temporary folder, a folder for each user. One for all
-    /// would belong to whoever came first, and every other user's nodes could write nothing into it.
-    /// </summary>
+    /// <summary>Gets the default folder, which is a per-user folder in the system's temporary folder.</summary>
+    /// <remarks>
+    /// A folder for all users would be owned by the first one to create it, and other users' nodes could not write to
+    /// it.
+    /// </remarks>
     public static string DefaultFolder => Path.Combine(Path.GetTempPath(), $"aspire-election-{Environment.UserName}");
 
-    /// <summary>Why no election can ever live there: it is on a network file system, or this user cannot make it or write into it. Null when one can.</summary>
-    /// <remarks>The folder is made where it is missing. A full disk is no reason: it may have room later.</remarks>
-    /// <param name="directory">As for the constructor.</param>
+    /// <summary>
+    /// Checks whether a folder is permanently unusable, because it is on a network file system or the current user
+    /// cannot create it or write to it.
+    /// </summary>
+    /// <remarks>
+    /// The folder is created if it does not exist. A full disk is not reported, because it may be temporary.
+    /// </remarks>
+    /// <param name="directory">The folder that would be passed to the constructor.</param>
+    /// <returns>A description of the problem, or null if the folder is usable.</returns>
     public static string? WhyUnusable(string directory)
     {
         try

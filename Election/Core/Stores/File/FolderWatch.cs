@@ -1,10 +1,10 @@
 namespace AspireElection.Stores.Files;
 
 /// <summary>
-/// The one watcher of a folder in this process, shared by all stores and all elections in it: a system has few
-/// watchers (128 on a usual Linux), and a process may stand in thousands of elections.
+/// The process-wide watcher of a folder, shared by all stores and elections in it. The operating system allows few
+/// watchers (typically 128 on Linux), and a process may join thousands of elections.
 /// </summary>
-/// <remarks>It is no more than a doorbell. Whoever listens also looks from time to time, because news can be lost.</remarks>
+/// <remarks>Notifications are only hints and can be lost, so listeners must also poll.</remarks>
 internal sealed class FolderWatch
 {
     private static readonly Lock Gate = new();
@@ -17,7 +17,7 @@ internal sealed class FolderWatch
 
     private FolderWatch(string path) => _path = path;
 
-    /// <summary>The shared watch of a folder; give it back once.</summary>
+    /// <summary>Gets the shared watch of a folder. Call <see cref="Return"/> exactly once when done.</summary>
     public static FolderWatch Rent(string path)
     {
         lock (Gate)
@@ -48,7 +48,9 @@ internal sealed class FolderWatch
         last?.Dispose();
     }
 
-    /// <summary>Calls with the name of each file that comes, changes or goes in a folder below.</summary>
+    /// <summary>
+    /// Calls <paramref name="changed"/> with the name of each file that is created, changed or deleted in a subfolder.
+    /// </summary>
     public IDisposable Listen(string child, Action<string> changed)
     {
         lock (_listeners)
@@ -61,7 +63,7 @@ internal sealed class FolderWatch
         return new Listener(this, child, changed);
     }
 
-    /// <summary>Watches anew: somebody found news by looking that the watcher had not told.</summary>
+    /// <summary>Re-creates the watcher after a poll found a change that it did not report.</summary>
     public void Renew()
     {
         FileSystemWatcher? deaf;
@@ -96,7 +98,7 @@ internal sealed class FolderWatch
         }
         catch (Exception none) when (none is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            // No watcher left in the system, or no folder any more: looking from time to time has to do.
+            // The system has no watchers left, or the folder was deleted. Listeners fall back to polling.
         }
     }
 

@@ -1,43 +1,55 @@
 namespace AspireElection.Stores.Files;
 
 /// <summary>
-/// The folder of one seat. Each call is one step of the file system, and anything may happen between two of them: <see cref="TermFiles"/> and
-/// <see cref="WaitingLine"/> say why no harm is done by it.
+/// The folder that holds one lease. Each call is a single file system operation, and other processes can act between
+/// any two calls. <see cref="TermFiles"/> and <see cref="WaitingLine"/> explain why that is safe.
 /// </summary>
 internal interface ISeatFolder
 {
-    /// <summary>The names of the files that end so.</summary>
+    /// <summary>Lists the names of the files with the given extension.</summary>
     ValueTask<IReadOnlyList<string>> NamesAsync(string extension);
 
     ValueTask<bool> ExistsAsync(string name);
 
-    /// <summary>What a file says; null where there is none.</summary>
+    /// <summary>Returns the content of a file, or null if it does not exist.</summary>
     ValueTask<string?> ReadAsync(string name);
 
-    /// <summary>Makes a file, still empty; null where there is one of that name.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="locked">Whether others can see that it is open, for as long as it is. It goes when it is closed, also by the end of the process.</param>
+    /// <summary>Creates an empty file, or returns null if it already exists.</summary>
+    /// <param name="name">The file name.</param>
+    /// <param name="locked">
+    /// Whether to lock the file while it is open, so that other processes can detect its owner. A locked file is
+    /// deleted when it is closed, including by process exit.
+    /// </param>
     ValueTask<ISeatFile?> CreateAsync(string name, bool locked = false);
 
-    /// <summary>Whether somebody has a file open that was made locked, as far as can be told.</summary>
+    /// <summary>
+    /// Returns whether a file that was created locked is still open, as far as that can be determined.
+    /// </summary>
     ValueTask<bool> IsLockedAsync(string name);
 
-    /// <summary>Replaces a file in one step: readers see the old content or the new, never a part.</summary>
+    /// <summary>Replaces a file atomically, so that readers see either the old or the new content.</summary>
     ValueTask ReplaceAsync(string name, string text);
 
     ValueTask DeleteAsync(string name);
 
-    /// <summary>Deletes a file that does no harm if it stays. Skips the file if another process prevents its deletion.</summary>
+    /// <summary>
+    /// Deletes a file that does no harm if it stays. Skips the file if another process prevents its deletion.
+    /// </summary>
     ValueTask DeleteObsoleteAsync(string name) => DeleteAsync(name);
 
-    /// <summary>Calls whenever something may have changed that concerns who waits or observes; some changes are not told.</summary>
+    /// <summary>
+    /// Calls <paramref name="changed"/> when something may have changed for waiters or observers. Some changes are not
+    /// reported.
+    /// </summary>
     IDisposable Listen(Action changed);
 
-    /// <summary>Somebody found news by looking that had not been told.</summary>
+    /// <summary>Restarts notifications after a poll found a change that was not reported.</summary>
     void ListenAnew();
 }
 
-/// <summary>An open file: it is written to also when its name has gone, or means another one by now.</summary>
+/// <summary>
+/// An open file. Writes go to this file even if its name has been deleted or now refers to another file.
+/// </summary>
 internal interface ISeatFile : IDisposable
 {
     string Name { get; }

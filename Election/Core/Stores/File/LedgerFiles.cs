@@ -4,23 +4,23 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>What the leaders of one election wrote: one whole document for each term that wrote.</summary>
+/// <summary>The ledger of one election, stored as one complete document per term that has written.</summary>
 /// <remarks>
 /// <para>
-/// Readers take the document of the highest token. A term writes only its own, so that an old one can never overwrite
-/// what a newer wrote. A term begins to write by (W1) putting up its fence, an empty file with token and holder in its
-/// name, and (W2) taking over the highest document below. Each write (V1) replaces the own document in one step and
-/// (V2) looks for fences: there is a newer one, or the same token of another holder, and the write is refused.
+/// Readers use the document with the highest token. A term writes only its own document, so it can never overwrite a
+/// newer term's data. Before its first write, a term (W1) creates its fence, an empty file named after its token and
+/// holder, and (W2) copies the highest earlier document. Each write (V1) atomically replaces the term's document and
+/// (V2) checks the fences. The write is refused if there is a newer fence, or one with the same token and another
+/// holder.
 /// </para>
 /// <para>
-/// A write that was not refused came before the successor's fence (V2 before W1), hence is part of what the
-/// successor takes over. A write that comes after the successor's first document is never read. One that falls
-/// between fence and document is refused, although the successor may have taken it over: its writer was overtaken in
-/// the middle and must stop either way.
+/// An accepted write precedes the successor's fence (V2 before W1), so the successor copies it. A write after the
+/// successor's first document is never read. A write between the fence and that document is refused even though the
+/// successor may have copied it; its writer has been superseded and must stop either way.
 /// </para>
 /// <para>
-/// Documents are flushed to the disk, and stay small: job states and bounded logs. What is to be written while one is flushed goes into the
-/// next one together: fifty jobs cost little more than one.
+/// Documents are flushed to disk and stay small, because they hold only job states and bounded logs. Changes that
+/// arrive during a flush are batched into the next one, so fifty jobs cost little more than one.
 /// </para>
 /// </remarks>
 internal sealed class LedgerFiles(string path, StoreFolder folder)
@@ -28,7 +28,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
     private const string FenceExtension = ".fence";
     private const string DocumentExtension = ".ledger";
 
-    /// <summary>A reader is overtaken by a new term only as often as terms change.</summary>
+    /// <summary>A read has to be repeated only when the term changes during it, so few attempts are needed.</summary>
     private const int ReadAttempts = 10;
 
     private readonly Lock _gate = new();
@@ -45,11 +45,11 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
             if (SharedFile.TryRead(FileOf(newest, DocumentExtension)) is { } text)
                 return Parse(newest, text);
             if (attempt == ReadAttempts)
-                throw new IOException($"The ledger in '{path}' vanishes while it is read.");
+                throw new IOException($"The ledger file in '{path}' was repeatedly deleted while it was being read.");
         }
     }
 
-    /// <summary>Ends when the change is on the disk.</summary>
+    /// <summary>Applies a change. The task completes when it has been flushed to disk.</summary>
     public Task WriteAsync(Term term, Action<LedgerDocument> change)
     {
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -72,7 +72,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
             List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> together;
             lock (_waiting)
             {
-                // An older term may still be writing beside the next one: each of them is refused or not for itself.
+                // Batch by term, because an older term may still be writing and each term is fenced separately.
                 together = [.. _waiting.Where(w => w.Term == _waiting[0].Term)];
                 _writes = together.Count > 0;
                 if (!_writes)
@@ -126,7 +126,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         }
         catch (StaleTermException)
         {
-            // Of two holders of one token, both refused, none may keep the other out for ever.
+            // If two holders of the same token are both refused, their fences must not block each other forever.
             SharedFile.Delete(fence);
             throw;
         }
@@ -158,7 +158,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         }
         catch (JsonException damage)
         {
-            // Never taken for an empty ledger: jobs would run a second time.
+            // A corrupt ledger must not be treated as empty, because jobs would run a second time.
             throw new IOException($"The ledger '{FileOf(name, DocumentExtension)}' is damaged: {damage.Message}", damage);
         }
     }

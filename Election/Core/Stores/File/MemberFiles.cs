@@ -3,20 +3,23 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>The members of one election: one file each, written by the member alone.</summary>
+/// <summary>The members of one election. Each has one file, which only that member writes.</summary>
 /// <remarks>
-/// A member is stale when its file stayed the same for the time-out on the remover's own clock. Each list is a look at the
-/// files: counted from the first attempt to remove it, a dead one would stay for a time-out more. Only what changed is read: of a hundred
-/// members in one process each heartbeat would read a hundred files.
+/// A member is stale if its file has not changed for the node timeout, by the removing node's clock. Every listing
+/// counts as an observation; otherwise the timeout would start only at the first removal attempt. Only changed files
+/// are read, because with a hundred members in one process, each heartbeat would otherwise read a hundred files.
 /// </remarks>
 internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider clock)
 {
     private const string Extension = ".member";
 
-    /// <summary>Two writes within one tick of the file system's clock look the same: a file that was so young when it was read is read again.</summary>
+    /// <summary>
+    /// Two writes within one tick of the file system's clock have the same timestamp, so a file that was younger than
+    /// this when read is read again.
+    /// </summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The clock by which the system dates files; what the store was given may be another one.</summary>
+    /// <summary>The system clock that timestamps files, which may differ from the store's clock.</summary>
     private static readonly TimeProvider FilesClock = BootClock.Instance;
 
     private readonly Lock _gate = new();
@@ -92,7 +95,9 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
 
     private sealed record MemberFile(DateTime Written, long Length, bool WasOld, string Text, Member? Member);
 
-    /// <summary>Null for what a crash of the host has damaged: its owner writes it anew, or it is removed as stale.</summary>
+    /// <summary>
+    /// Returns null for a file that a machine crash corrupted. Its owner rewrites it, or it is removed as stale.
+    /// </summary>
     private static Member? Parse(string? text) =>
         text is not null && ForeignJson.Parse(text, FileJson.Default.Member) is { Id: { NodeId: not null, Incarnation: not null } } member ? member : null;
 

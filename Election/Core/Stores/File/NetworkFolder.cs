@@ -1,14 +1,15 @@
 namespace AspireElection.Stores.Files;
 
 /// <summary>
-/// Folders of other machines. Their clients show each other's files late, some by a minute, so that two nodes could lead.
+/// Detects network file systems. Their clients can see each other's files up to a minute late, which could cause two
+/// leaders.
 /// </summary>
 internal static class NetworkFolder
 {
-    /// <summary>As the system calls the type: <c>nfs</c>, <c>nfs4</c>, <c>smb2</c> and so on.</summary>
+    /// <summary>Prefixes of file system type names such as <c>nfs</c>, <c>nfs4</c> and <c>smb2</c>.</summary>
     private static readonly string[] Types = ["nfs", "smb", "cifs", "afs", "afp", "webdav", "ncp", "coda"];
 
-    /// <summary>Whether a file system of this type belongs to another machine.</summary>
+    /// <summary>Returns whether a file system type is a network file system.</summary>
     public static bool Is(string type) => Types.Any(t => type.StartsWith(t, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether a full Windows path is a UNC path or is on a mapped network drive.</summary>
@@ -20,7 +21,9 @@ internal static class NetworkFolder
         _ => driveTypeOf(path) == DriveType.Network,
     };
 
-    /// <summary>The type of the file system of a folder, or of what there is above it; empty where the system does not tell.</summary>
+    /// <summary>
+    /// Returns the file system type of a folder or its nearest existing ancestor, or an empty string if it is unknown.
+    /// </summary>
     public static string TypeOf(string folder)
     {
         try
@@ -34,7 +37,7 @@ internal static class NetworkFolder
         }
         catch (Exception unknown) when (unknown is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            // What cannot be asked cannot be used either, which the first use tells.
+            // A folder that cannot be queried is also unusable, which its first use reports.
             return string.Empty;
         }
     }

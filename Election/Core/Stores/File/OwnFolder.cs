@@ -3,7 +3,8 @@ using System.Runtime.InteropServices;
 namespace AspireElection.Stores.Files;
 
 /// <summary>
-/// The default folder, in a place where every user of the machine may make one: whoever comes first would control the election.
+/// Secures the default folder. Any user can create it in the temporary folder, and its owner could control the
+/// election.
 /// </summary>
 internal static partial class OwnFolder
 {
@@ -13,8 +14,8 @@ internal static partial class OwnFolder
     private const int Size = 256;
     private const int OwnerAt = 20;
 
-    /// <summary>Makes it for this user alone, or looks whether it is.</summary>
-    /// <exception cref="StoreUnavailableException">It is a link, or somebody else's.</exception>
+    /// <summary>Creates the folder with owner-only permissions, or verifies that the current user owns it.</summary>
+    /// <exception cref="StoreUnavailableException">The folder is a link or belongs to another user.</exception>
     public static void Ensure(string folder)
     {
         if (OperatingSystem.IsWindows())
@@ -35,7 +36,7 @@ internal static partial class OwnFolder
         }
     }
 
-    /// <summary>Null where the system does not tell.</summary>
+    /// <summary>Returns the owner's user ID, or null if it cannot be determined.</summary>
     private static uint? OwnerOf(string folder)
     {
         var found = new byte[Size];

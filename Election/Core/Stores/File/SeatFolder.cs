@@ -2,7 +2,7 @@ using System.Text;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>The folder of one seat on the disk.</summary>
+/// <summary>The on-disk folder of one lease.</summary>
 internal sealed class SeatFolder(string election, StoreFolder folder, Func<FolderWatch> watch) : ISeatFolder
 {
     private readonly string _path = folder.SeatOf(election);
@@ -37,12 +37,12 @@ internal sealed class SeatFolder(string election, StoreFolder folder, Func<Folde
         }
         catch (FileNotFoundException)
         {
-            // It was closed.
+            // The owner closed the file, which deleted it.
             return false;
         }
         catch (Exception kept) when (kept is IOException or UnauthorizedAccessException)
         {
-            // By its living owner, or not to be judged.
+            // Either the owner is alive and holds the lock, or the state cannot be determined.
             return true;
         }
     });
@@ -58,7 +58,7 @@ internal sealed class SeatFolder(string election, StoreFolder folder, Func<Folde
         folder.Use(() => Directory.CreateDirectory(_path));
         return watch().Listen(Path.GetFileName(_path), name =>
         {
-            // Who comes into the line changes nothing for those in it; who goes may have been ahead of them.
+            // A new waiter does not affect existing ones, but a waiter that leaves may have been ahead of them.
             if (!name.EndsWith(WaitingLine.Extension, StringComparison.Ordinal) || !File.Exists(Path.Combine(folder.Seats, name)))
                 changed();
         });

@@ -5,7 +5,9 @@ using System.Text.Json;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>The folder of a store: where things are in it, how a file is replaced, and how its failures are told.</summary>
+/// <summary>
+/// The root folder of a file store. Defines its layout, replaces files atomically and translates I/O errors.
+/// </summary>
 internal sealed class StoreFolder
 {
     private const int WindowsAlreadyExists = unchecked((int)0x800700B7);
@@ -14,7 +16,7 @@ internal sealed class StoreFolder
 
     private static readonly TimeSpan LeftBehind = TimeSpan.FromHours(1);
 
-    /// <summary>Not the process id: two containers that share the folder may both have the number 1.</summary>
+    /// <summary>A random ID is used because two containers that share the folder may both have process ID 1.</summary>
     private static readonly string Process = Guid.NewGuid().ToString("N")[..12];
     private static long _names;
 
@@ -33,13 +35,15 @@ internal sealed class StoreFolder
         _temporary = Path.Combine(Root, "tmp");
     }
 
-    /// <summary>Tells the type of a folder's file system.</summary>
+    /// <summary>Returns the file system type of a folder.</summary>
     public Func<string, string> TypeOf { get; init; } = NetworkFolder.TypeOf;
 
-    /// <summary>A folder of its own, because the given one may be the system's temporary folder.</summary>
+    /// <summary>A dedicated subfolder, because the configured folder may be the system's temporary folder.</summary>
     public string Root { get; }
 
-    /// <summary>The one folder that is watched: a folder for each election, with its terms and its line.</summary>
+    /// <summary>
+    /// The only watched folder. It has one subfolder per election, with the term files and waiter files.
+    /// </summary>
     public string Seats { get; }
 
     public string SeatOf(string election) => Path.Combine(Seats, NameOf(election));
@@ -49,26 +53,26 @@ internal sealed class StoreFolder
     public string LedgerOf(string election) => Path.Combine(Root, "ledger", NameOf(election));
 
     /// <summary>
-    /// A name as a file name: neither <c>..</c> nor a device, and different from any other name also where the file
-    /// system does not tell upper from lower case.
+    /// Converts a name to a file name that is never <c>..</c> or a device name, and is unique even on a
+    /// case-insensitive file system.
     /// </summary>
     public static string NameOf(string name) => $"e-{Checked(name)}~{Digest(name, 8)}";
 
-    /// <summary>A name may become a part of a path only after this.</summary>
+    /// <summary>Validates a name. Every name must pass this check before it becomes part of a path.</summary>
     public static string Checked(string name) => ElectionOptionsValidator.IsName(name)
         ? name
-        : throw new ArgumentException($"'{name}' is no name: 1 to 128 characters of A-Z a-z 0-9 . _ - are.", nameof(name));
+        : throw new ArgumentException($"'{name}' is not a valid name. Use 1 to 128 characters of A-Z a-z 0-9 . _ -", nameof(name));
 
     public static string Digest(string text, int characters) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..characters];
 
-    /// <summary>A name that no other process and no other file of this one has.</summary>
+    /// <summary>Returns a file name that is unique across all processes.</summary>
     public static string UniqueName() => string.Create(CultureInfo.InvariantCulture, $"{Process}.{Interlocked.Increment(ref _names)}");
 
-    /// <summary>Replaces a file in one step: readers see the old content or the new, never a part.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="text">Its new content.</param>
-    /// <param name="durable">Whether it must outlive a crash of the host.</param>
+    /// <summary>Replaces a file atomically, so that readers see either the old or the new content.</summary>
+    /// <param name="path">The path of the file.</param>
+    /// <param name="text">The new content.</param>
+    /// <param name="durable">Whether the content must survive a machine crash.</param>
     public void Replace(string path, string text, bool durable = false)
     {
         Directory.CreateDirectory(_temporary);
@@ -98,7 +102,7 @@ internal sealed class StoreFolder
         cause is null or UnauthorizedAccessException or DirectoryNotFoundException or FileNotFoundException or PathTooLongException
             or IOException { HResult: WindowsAlreadyExists or WindowsInvalidName or WindowsInvalidDirectory };
 
-    /// <summary>The names in a folder that end so; none when there is no such folder.</summary>
+    /// <summary>Lists the names of the files with the given extension, or none if the folder does not exist.</summary>
     public static IReadOnlyList<string> Names(string folder, string extension)
     {
         try
@@ -107,12 +111,12 @@ internal sealed class StoreFolder
         }
         catch (DirectoryNotFoundException)
         {
-            // Nobody has been here yet, or the store was wiped.
+            // The folder has not been created yet, or the store was wiped.
             return [];
         }
     }
 
-    /// <summary>A step without an answer, done when this returns.</summary>
+    /// <summary>Runs an operation synchronously and returns a completed task.</summary>
     public ValueTask Do(Action step) => Use(() =>
     {
         step();
@@ -124,7 +128,7 @@ internal sealed class StoreFolder
         if (!_isLocal && TypeOf(Root) is var type && NetworkFolder.Is(type))
         {
             throw new StoreUnavailableException(
-                $"the election folder '{Root}' is on a network file system ({type}), over which two nodes could lead. Choose a folder on a disk of this machine, or another store.");
+                $"the election folder '{Root}' is on a network file system ({type}), which could cause two leaders. Choose a folder on a local disk, or another store.");
         }
 
         try
@@ -149,7 +153,9 @@ internal sealed class StoreFolder
         _ => "Check that the disk is writable and has free space, and that no other application locks these files.",
     };
 
-    /// <summary>Temporary files of processes that died while writing; time decides about garbage only.</summary>
+    /// <summary>
+    /// Deletes temporary files left by processes that died while writing. The wall clock affects only this cleanup.
+    /// </summary>
     private void Sweep()
     {
         if (Interlocked.Exchange(ref _swept, 1) != 0)

@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>The last term of an election, as one process sees it.</summary>
-/// <param name="Number">The number of its file; 0 when there is none.</param>
-/// <param name="Text">The file's content.</param>
-/// <param name="Record">What it says; null when it is unreadable.</param>
-/// <param name="SeenAt">When this process first saw this content, by its own clock.</param>
+/// <summary>The latest term of an election, as one process sees it.</summary>
+/// <param name="Number">The number of the term file, or 0 if there is none.</param>
+/// <param name="Text">The content of the file.</param>
+/// <param name="Record">The parsed content, or null if it is invalid.</param>
+/// <param name="SeenAt">The timestamp at which this process first saw this content.</param>
 internal sealed record LastTerm(long Number, string Text, TermRecord? Record, long SeenAt)
 {
     public bool SameAs(LastTerm? other) => other is not null && Number == other.Number && Text == other.Text;
@@ -17,42 +17,51 @@ internal sealed record LastTerm(long Number, string Text, TermRecord? Record, lo
         : new Sighting(null, SeenAt, Record is not null);
 }
 
-/// <summary>The terms of one election: one numbered file each, of which the highest counts.</summary>
+/// <summary>The terms of one election. Each is a numbered file, and the highest number is the current term.</summary>
 /// <remarks>
 /// <para>
-/// There is no lock that a stopped process could keep. A term begins by the exclusive creation of the file after the
-/// last one, and goes on by its holder rewriting that file, which nobody else ever writes. So a renewal and a
-/// takeover never look at the same file, and both follow the rule of Dekker: first write, then look at what the other
-/// would have written.
+/// There is no lock that a suspended process could hold. A term starts with the exclusive creation of the next file,
+/// and its holder renews it by rewriting that file, which no other node writes. A renewal and a takeover therefore
+/// write different files, and both follow Dekker's rule: write first, then read what the other side would have written.
 /// </para>
 /// <list type="bullet">
-/// <item>The holder of term n renews: (R1) it replaces file n by a new version; (R2) it lists the folder. It has
-/// renewed if there is no number above n, and has lost otherwise.</item>
-/// <item>A candidate that saw one version of n for a whole lease takes over: (T1) it creates n+1 with content;
-/// (T2) it reads n again and lists the folder. It is granted if n is still that version and there is no number
-/// above n+1; otherwise it withdraws its file.</item>
+/// <item>
+/// To renew term n, the holder (R1) replaces file n with a new version and (R2) lists the folder. The renewal succeeds
+/// if there is no number above n; otherwise the lease is lost.
+/// </item>
+/// <item>
+/// A candidate that has seen the same version of n for a whole lease duration (T1) creates and writes n+1, and (T2)
+/// reads n again and lists the folder. It acquires the lease if n is unchanged and there is no number above n+1;
+/// otherwise it withdraws its file.
+/// </item>
 /// </list>
 /// <para>
-/// If the renewal succeeded, R2 came before T1, hence R1 before T2: the candidate reads the new version and
-/// withdraws. If the candidate was granted, T2 came before R1, hence T1 before R2: the holder sees n+1 and has lost.
-/// Both can fail (the seat is then free after a lease), never both succeed. A creator that sleeps anywhere finds a
-/// higher number, or a successor that finds its content changed, by the same argument one number further up.
-/// Whoever was granted n+1 counts its trust from before T1, its challengers theirs from after.
+/// If the renewal succeeded, R2 preceded T1, so R1 preceded T2: the candidate reads the new version and withdraws. If
+/// the takeover succeeded, T2 preceded R1, so T1 preceded R2: the holder sees n+1 and has lost. Both can fail, which
+/// frees the lease after one lease duration, but they can never both succeed. The same argument applies one number
+/// higher to a creator that is suspended at any point: either it finds a higher number, or its successor finds that its
+/// content changed. The holder of n+1 measures its trust window from before T1, and its challengers measure its lease
+/// from after T1.
 /// </para>
 /// <para>
-/// In an empty folder the first number is the time, and who creates it is granted only if there is no other at all. A
-/// write that the system held up while the folder was emptied lands below the terms of the new life, then. From 1 it
-/// would land on one of them, and a late release would free a seat that somebody else trusts in.
+/// In an empty folder, the first number is derived from the time, and its creator acquires the lease only if there is
+/// no other file. A write that was delayed while the folder was emptied then lands below the new terms. If numbering
+/// restarted at 1, it could overwrite one of them, and a late release would free a lease that another node holds.
 /// </para>
 /// </remarks>
 internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
 {
     private const string Extension = ".term";
 
-    /// <summary>Older ones are of use only to candidates that slept for as many terms.</summary>
+    /// <summary>
+    /// The number of previous term files to keep. Older files matter only to a candidate that was suspended for that
+    /// many terms.
+    /// </summary>
     private const int Kept = 8;
 
-    /// <summary>First numbers are told apart by the tenth of a second: who comes at the same time wants the same file.</summary>
+    /// <summary>
+    /// The first number is rounded down to 100 ms, so that concurrent candidates compete for the same file.
+    /// </summary>
     private const long Step = 100_000;
 
     private readonly Lock _gate = new();
@@ -61,7 +70,7 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
 
     public async ValueTask<LastTerm> LookAsync()
     {
-        // Only a wipe removes the highest file, so that a second look is enough.
+        // Only a wipe deletes the highest file, so a few retries are enough.
         for (var attempt = 0; ; attempt++)
         {
             var number = await HighestAsync();
@@ -70,29 +79,37 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
                 continue;
             lock (_gate)
             {
-                // The time is taken after the reading: a lease counts from when the version was surely written.
+                // Take the timestamp after the read, so that the lease is measured from a time when this version was
+                // already written.
                 var last = new LastTerm(number, text ?? string.Empty, TermRecord.Parse(text ?? string.Empty), clock.GetTimestamp());
                 return last.SameAs(_last) ? _last : _last = last;
             }
         }
     }
 
-    /// <summary>The number of the first term in an empty folder: above those of its former lives, unless all clocks were set back.</summary>
+    /// <summary>
+    /// Returns the number of the first term in an empty folder. It exceeds the numbers from before a wipe, unless all
+    /// clocks were set back.
+    /// </summary>
     public static long FirstNumber(long highestToken, DateTimeOffset now) =>
         FencingToken.NextAt(0, highestToken, now) / Step * Step;
 
-    /// <summary>Begins the term after <paramref name="last"/>; null when somebody else was faster.</summary>
+    /// <summary>
+    /// Tries to start the term after <paramref name="last"/>. Returns null if another candidate won the race.
+    /// </summary>
     public async ValueTask<Grant?> TryTakeAsync(LastTerm last, Candidacy candidacy)
     {
         var anchor = clock.GetTimestamp();
         var number = last.Number == 0 ? FirstNumber(candidacy.HighestToken, clock.GetUtcNow()) : last.Number + 1;
-        // Who slept since then would end a term by creating a later number, if only until it withdraws.
+        // Check again, because a candidate that was suspended since its read would end a new term by creating a higher
+        // number, even if it then withdrew.
         if (last.Number == 0 && await HighestAsync() != 0)
             return null;
         if (await WriteAsync(number, candidacy) is not { } record)
             return null;
         var unchanged = last.Number == 0 || await folder.ReadAsync(NameOf(last.Number)) == last.Text;
-        // Its own: over a folder that was emptied meanwhile the file of this number may be somebody else's.
+        // Also verify this candidate's own file: if the folder was emptied, the same number may now belong to another
+        // node.
         if (!unchanged || !await IsHighestAsync(number) || (last.Number == 0 && !await IsOnlyAsync(number)) ||
             await folder.ReadAsync(NameOf(number)) != record.ToText())
         {
@@ -104,11 +121,11 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
         return new Grant(new Term(candidacy.Election, candidacy.Id, record.Token), anchor) { GivenBack = last.Record is { Released: true } ? true : null };
     }
 
-    /// <summary>Rewrites the file of a term that is still the last.</summary>
-    /// <returns>False when it is not, or was not any more right after the writing.</returns>
+    /// <summary>Rewrites the file of a term if it is still the latest.</summary>
+    /// <returns>False if the term was not the latest, either before or immediately after the write.</returns>
     public ValueTask<bool> RewriteAsync(Term term, Func<TermRecord, TermRecord> change)
     {
-        // One after the other: a renewal that was given up must not overwrite the release after it.
+        // Rewrites are serialized, so that an abandoned renewal cannot overwrite a later release.
         lock (_gate)
         {
             var rewriting = RewriteAsync(_rewriting, term, change);
@@ -117,7 +134,9 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
         }
     }
 
-    /// <summary>The tokens of the terms that are in the folder: what came after them came with the store's word.</summary>
+    /// <summary>
+    /// Returns the tokens of the terms in the folder. The store has lost no data since any of these terms.
+    /// </summary>
     public async ValueTask<IReadOnlyList<long>> TokensAsync()
     {
         var tokens = new List<long>();
@@ -149,7 +168,8 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
         var text = string.Empty;
         try
         {
-            // After the creation: whoever creates the next file reads this token, or makes this one withdraw.
+            // Choose the token after creating the file, so that the next file's creator either reads it or forces this
+            // candidate to withdraw.
             var stored = (await TokensAsync()).DefaultIfEmpty().Max();
             var now = clock.GetUtcNow();
             var token = FencingToken.NextAt(stored, candidacy.HighestToken, now);
@@ -160,13 +180,15 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
         }
         catch (StoreUnavailableException)
         {
-            // A full disk: an empty file would keep the seat from everybody for a lease.
+            // On a full disk, an empty file left behind would block all candidates for one lease duration.
             await WithdrawAsync(number, text);
             throw;
         }
     }
 
-    /// <summary>Takes back a file whose term was not granted, but not what another wrote after a wipe.</summary>
+    /// <summary>
+    /// Deletes the file of a term that was not granted, unless another node wrote that file after a wipe.
+    /// </summary>
     private async ValueTask WithdrawAsync(long number, string text)
     {
         var found = await folder.ReadAsync(NameOf(number));
@@ -180,7 +202,9 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
             await folder.DeleteObsoleteAsync(NameOf(old));
     }
 
-    /// <summary>Asks for the very next as well: a listing may be disturbed by files that come and go meanwhile.</summary>
+    /// <summary>
+    /// Also probes the next number directly, because a listing can miss files while the folder changes.
+    /// </summary>
     private async ValueTask<bool> IsHighestAsync(long number) => await HighestAsync() == number && !await folder.ExistsAsync(NameOf(number + 1));
 
     private async ValueTask<bool> IsOnlyAsync(long number) => (await NumbersAsync()).All(n => n == number);

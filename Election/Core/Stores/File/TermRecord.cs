@@ -3,16 +3,18 @@ using System.Text.Json.Serialization;
 
 namespace AspireElection.Stores.Files;
 
-/// <summary>What the file of a term says. Only the candidate that created the file ever writes it.</summary>
-/// <param name="Version">Grows with each rewriting, so that no two are the same to whoever compares them.</param>
+/// <summary>The content of a term file. Only the candidate that created the file writes it.</summary>
+/// <param name="Version">Incremented on every rewrite, so that observers can detect each renewal.</param>
 /// <param name="Token">The fencing token.</param>
-/// <param name="Node">Who holds it.</param>
-/// <param name="Incarnation">Which life of it.</param>
-/// <param name="Address">Its URL, or null.</param>
-/// <param name="Lease">How long each observer gives it from its first sight of this version.</param>
-/// <param name="Since">When it was granted, for people.</param>
-/// <param name="Released">It was given back.</param>
-/// <param name="Successor">The place in line that may take the seat first; null when nobody waited.</param>
+/// <param name="Node">The holder's node ID.</param>
+/// <param name="Incarnation">The holder's incarnation.</param>
+/// <param name="Address">The holder's URL, or null.</param>
+/// <param name="Lease">The lease duration, which each observer measures from when it first sees this version.</param>
+/// <param name="Since">When the term was granted. For display only.</param>
+/// <param name="Released">Whether the lease was released.</param>
+/// <param name="Successor">
+/// The name of the waiter file for which the lease is reserved, or null if no candidate was waiting.
+/// </param>
 internal sealed record TermRecord(
     long Version,
     long Token,
@@ -31,15 +33,15 @@ internal sealed record TermRecord(
     public bool IsHeldUnder(Term term) => !Released && Token == term.Token && IsOf(term.Candidate);
 
     /// <summary>
-    /// Null for what a creator left that died, or is stopped, before it had written: nobody holds the seat by it, and whoever looks at it
-    /// gives it a lease of its own.
+    /// Returns null if the file's creator died or was suspended before writing it. Such a file grants no lease, and
+    /// each observer waits its own lease duration before replacing it.
     /// </summary>
     public static TermRecord? Parse(string text) => ForeignJson.Parse(text, FileJson.Default.TermRecord) is { Lease.Ticks: > 0 } record ? record : null;
 
     public string ToText() => JsonSerializer.Serialize(this, FileJson.Default.TermRecord);
 }
 
-/// <summary>The shapes of the files.</summary>
+/// <summary>The JSON formats of the store's files.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     UseStringEnumConverter = true,

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace AspireElection.Stores.Files;
 
 /// <summary>
-/// The line before a seat: one file for each waiter, whose name tells its rank. A waiter keeps its own file locked;
-/// the system unlocks it when the process dies, so that nobody waits for the dead. Nobody ever waits for a lock.
+/// The queue for a lease: one file per waiter, whose name encodes its rank. Each waiter keeps its file locked, and the
+/// operating system unlocks it when the process exits, so dead waiters are skipped. No process ever blocks on a lock.
 /// </summary>
 internal sealed class WaitingLine(ISeatFolder folder)
 {
@@ -12,7 +12,7 @@ internal sealed class WaitingLine(ISeatFolder folder)
 
     private const int Attempts = 5;
 
-    /// <summary>A place in the line, until it is disposed.</summary>
+    /// <summary>Joins the queue. Dispose the result to leave it.</summary>
     public async ValueTask<ISeatFile> EnterAsync(Candidacy candidacy)
     {
         var behind = (long)int.MaxValue - candidacy.Priority;
@@ -22,7 +22,7 @@ internal sealed class WaitingLine(ISeatFolder folder)
         {
             if (await folder.CreateAsync($"{rank}~{StoreFolder.UniqueName()}{Extension}", locked: true) is { } place)
                 return place;
-            // Somebody looked whether it is alive before it was locked, and removes it now.
+            // Another process probed the file before it was locked and is now deleting it.
         }
 
         throw new StoreUnavailableException(
@@ -30,7 +30,7 @@ internal sealed class WaitingLine(ISeatFolder folder)
             "Check whether another application deletes files there.");
     }
 
-    /// <summary>The best living waiter; null when nobody waits.</summary>
+    /// <summary>Returns the highest-ranked live waiter, or null if there is none.</summary>
     public async ValueTask<string?> BestAsync()
     {
         foreach (var name in await RankedAsync())
@@ -51,7 +51,7 @@ internal sealed class WaitingLine(ISeatFolder folder)
         return false;
     }
 
-    /// <summary>How many of the living are ahead of <paramref name="name"/>, <paramref name="except"/> one of them.</summary>
+    /// <summary>Counts the live waiters ahead of <paramref name="name"/>, ignoring <paramref name="except"/>.</summary>
     public async ValueTask<int> AheadAsync(string name, string? except)
     {
         var ahead = 0;
@@ -71,7 +71,7 @@ internal sealed class WaitingLine(ISeatFolder folder)
         return names;
     }
 
-    /// <summary>Priority (highest first), node id, incarnation.</summary>
+    /// <summary>Orders by priority (highest first), then node ID, then incarnation.</summary>
     private static int Compare(string one, string other)
     {
         var (a, b) = (one.Split('~'), other.Split('~'));

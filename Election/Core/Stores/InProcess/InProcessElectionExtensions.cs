@@ -4,12 +4,16 @@ using AspireElection.Timing;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Lets an election live in this process.</summary>
+/// <summary>Extension methods for running an election on the in-process store.</summary>
 public static class InProcessElectionExtensions
 {
-    /// <summary>Elects among the candidates of one process.</summary>
-    /// <param name="election">The election.</param>
-    /// <param name="store">Shared by all candidates of it, and the caller's to dispose; default: one of this host's own, in which its node is alone.</param>
+    /// <summary>Uses the in-process store, which elects a leader among the candidates of one process.</summary>
+    /// <param name="election">The election builder.</param>
+    /// <param name="store">
+    /// The store that all candidates share. The caller must dispose it. By default the host creates its own store, in
+    /// which its node is the only candidate.
+    /// </param>
+    /// <returns>The builder, for chaining.</returns>
     public static ElectionBuilder UseInProcess(this ElectionBuilder election, InProcessStore? store = null)
     {
         ArgumentNullException.ThrowIfNull(election);

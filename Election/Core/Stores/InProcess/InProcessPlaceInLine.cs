@@ -2,10 +2,12 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.InProcess;
 
-/// <summary>How a follower waits within one process: the seat wakes it when it is its turn.</summary>
+/// <summary>
+/// A candidate's entry in the in-process queue. The lease wakes the candidate when it is reserved for it.
+/// </summary>
 internal sealed class InProcessPlaceInLine(Seat seat, TimeProvider clock, Candidacy candidacy, long arrival) : IPlaceInLine
 {
-    /// <summary>Of the same candidate twice, who came first.</summary>
+    /// <summary>Orders entries by rank, and entries of the same candidate by arrival.</summary>
     public static IComparer<InProcessPlaceInLine> ByRank { get; } = Comparer<InProcessPlaceInLine>.Create(static (one, other) =>
     {
         var order = Rank.Compare(one.Candidacy.Priority, one.Candidacy.Id, other.Candidacy.Priority, other.Candidacy.Id);

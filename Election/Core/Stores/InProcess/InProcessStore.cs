@@ -3,19 +3,23 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.InProcess;
 
-/// <summary>The reference: nodes of one process compete, and nothing outlives it.</summary>
+/// <summary>
+/// An in-memory election store for candidates in one process. Nothing is persisted. It is the reference implementation
+/// of <see cref="IElectionStore"/>.
+/// </summary>
 /// <remarks>
-/// Everything runs on the caller's thread and on <paramref name="clock"/>; nothing leaves the caller's
-/// synchronization context, so that a simulation replays one history from one seed. Candidates share one store;
-/// who disposes it ends every campaign (with <see cref="ObjectDisposedException"/>) and every observation.
+/// All operations run on the caller's thread and synchronization context and use <paramref name="clock"/>, so a
+/// simulation is deterministic for a given seed. Candidates compete by sharing one instance. Disposing it ends every
+/// campaign and observation with an <see cref="ObjectDisposedException"/>.
 /// </remarks>
-/// <param name="clock">Decides when a lease ends and a member is stale.</param>
+/// <param name="clock">The clock that determines when leases expire and members become stale.</param>
 /// <param name="dropped">
-/// Called with the election's name for each sighting that an observer lost because it was slow; must not block.
+/// Called with the name of the election for each <see cref="Sighting"/> that is dropped because an observer is too
+/// slow. Must not block.
 /// </param>
 public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null) : IElectionStore, IStoreClock
 {
-    /// <summary>Elections within one process.</summary>
+    /// <summary>Initializes a new instance that uses the system's boot clock.</summary>
     public InProcessStore()
         : this(BootClock.Instance)
     {
@@ -136,14 +140,14 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Loses all data and keeps the line, as a server does that restarts into an empty state.</summary>
+    /// <summary>Discards all data but keeps the waiters, like a server that restarts empty.</summary>
     internal void Wipe()
     {
         foreach (var election in _elections.Values)
             election.Wipe();
     }
 
-    /// <summary>How many stand in line.</summary>
+    /// <summary>Returns the number of candidates in the queue.</summary>
     internal int Waiting(string election) => Of(election).Seat.Waiting;
 
     private Election Of(string name)

@@ -2,10 +2,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.InProcess;
 
-/// <summary>The seat of one election: its holder, the line before it, and whose turn it is.</summary>
+/// <summary>The lease of one in-process election, with its holder, its queue and the current reservation.</summary>
 /// <remarks>
-/// A free seat is not given to a waiter but reserved for it, and the waiter takes it itself: trust is anchored at
-/// its own taking, and a waiter that hangs costs the others one turn instead of a lease.
+/// A free lease is reserved for a waiter rather than granted to it, and the waiter then acquires it. Its trust window
+/// therefore starts at its own call, and a waiter that hangs delays the others by one reservation instead of a lease
+/// duration.
 /// </remarks>
 internal sealed class Seat : ISeatWatch, IDisposable
 {
@@ -30,7 +31,6 @@ internal sealed class Seat : ISeatWatch, IDisposable
             static seat => ((Seat)seat!).CatchUp(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>How many stand in line.</summary>
     public int Waiting
     {
         get
@@ -40,13 +40,16 @@ internal sealed class Seat : ISeatWatch, IDisposable
         }
     }
 
-    /// <summary>Free also where the timer that ends the lease is late.</summary>
+    /// <summary>The current state. An expired lease is reported as free even if the expiry timer is late.</summary>
     public Sighting Newest => _state is var state && state.Leader is not null && _clock.GetTimestamp() >= state.EndsAt ? new Sighting(null, state.EndsAt) : state;
 
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
         LeaseWaiter.AcquireAsync(new InProcessPlaceInLine(this, _clock, candidacy, Interlocked.Increment(ref _arrivals)), _clock, cancellationToken);
 
-    /// <summary>Puts a waiter in line, again where it came too late for its turn. Whether it may take the seat.</summary>
+    /// <summary>
+    /// Adds a waiter to the queue, or adds it again after it missed its reservation. Returns whether it may acquire the
+    /// lease.
+    /// </summary>
     public bool LineUp(InProcessPlaceInLine waiter)
     {
         lock (_gate)
@@ -115,10 +118,10 @@ internal sealed class Seat : ISeatWatch, IDisposable
         }
     }
 
-    /// <summary>The seat is its own watch: it tells each change as it makes it.</summary>
+    /// <summary>Returns the lease as its own watch, which publishes each change as it is made.</summary>
     public ISeatWatch Watch(ObservedSeat observed)
     {
-        // A fence: either a change finds these observers, or they find the change.
+        // The full fence ensures that a concurrent change either notifies these observers or is visible to them.
         Interlocked.Exchange(ref _observed, observed);
         return this;
     }
@@ -127,10 +130,12 @@ internal sealed class Seat : ISeatWatch, IDisposable
 
     void ISeatWatch.End()
     {
-        // Nothing runs for observers alone.
+        // No background work runs only for observers, so there is nothing to stop.
     }
 
-    /// <summary>Forgets holder and tokens, as a store does that lost its data; the line goes on waiting.</summary>
+    /// <summary>
+    /// Forgets the holder and the tokens, like a store that lost its data. Waiters stay in the queue.
+    /// </summary>
     public void Wipe()
     {
         lock (_gate)
@@ -159,7 +164,10 @@ internal sealed class Seat : ISeatWatch, IDisposable
             Settle();
     }
 
-    /// <summary>Brings the seat up to now: an ended lease, an ended turn, the next turn, and the next look.</summary>
+    /// <summary>
+    /// Expires the lease and the reservation if they are due, reserves a free lease for the next waiter, and rearms the
+    /// timer.
+    /// </summary>
     private void Settle()
     {
         if (_closed)
@@ -181,7 +189,9 @@ internal sealed class Seat : ISeatWatch, IDisposable
         _timer.Change(due is { } at ? _clock.Until(at).ForTimer() : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>In its turn, or where it holds the seat without knowing.</summary>
+    /// <summary>
+    /// A waiter may acquire the lease if it has the reservation, or if it already holds the lease without knowing it.
+    /// </summary>
     private bool MayTake(InProcessPlaceInLine waiter) => _term is null ? _turn == waiter : _term.Candidate == waiter.Candidacy.Id;
 
     private void Vacate(bool released)
@@ -196,6 +206,6 @@ internal sealed class Seat : ISeatWatch, IDisposable
         _observed?.Tell();
     }
 
-    /// <summary>From when the waiter may take a free seat.</summary>
+    /// <summary>Returns the timestamp from which the waiter may acquire a free lease.</summary>
     private long FreeFor(InProcessPlaceInLine waiter) => waiter.Candidacy.LostUntil(_clock, token => token >= _firstToken && token <= _lastToken);
 }

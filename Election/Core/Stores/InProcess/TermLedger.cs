@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.InProcess;
 
-/// <summary>What the leaders of one election wrote, behind the fence of the newest term that wrote.</summary>
+/// <summary>The in-memory ledger of one election, fenced by the newest term that has written.</summary>
 internal sealed class TermLedger
 {
     private readonly Lock _gate = new();
@@ -17,7 +17,7 @@ internal sealed class TermLedger
     {
         lock (_gate)
         {
-            // Equal tokens of two holders come from a store that was wiped: neither may be taken for the other.
+            // Two holders can have the same token after the store was wiped, so the holder must match too.
             if (_fence is { } fence && (term.Token < fence.Token || (term.Token == fence.Token && term.Candidate != fence.Candidate)))
                 throw new StaleTermException(term);
             _fence = term;
