@@ -5,7 +5,7 @@ using System.Text;
 
 namespace AspireElection;
 
-/// <summary>A port of this machine that answers each request with the text that a test wants, and remembers what it heard.</summary>
+/// <summary>A loopback server that records each request and sends the response that the test chooses.</summary>
 internal sealed class AnsweringPort : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -18,7 +18,7 @@ internal sealed class AnsweringPort : IDisposable
 
     public string Address => $"http://{_listener.LocalEndpoint}";
 
-    /// <summary>This very port, by an address that is not the loopback's.</summary>
+    /// <summary>The URL of this server with a host that is not a loopback address.</summary>
     public string ForeignAddress => $"http://0.0.0.0:{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
     public ConcurrentQueue<string> Heard { get; } = [];
@@ -44,7 +44,7 @@ internal sealed class AnsweringPort : IDisposable
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException or IOException or InvalidOperationException)
         {
-            // The test is over, or who asked went away in the middle of the answer.
+            // The test has finished, or the client disconnected during the response.
         }
     }
 }

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace AspireElection;
 
 /// <summary>
-/// Ports of this machine for servers that have to know theirs before they start. Never one twice, and none of those that the system
-/// gives away by itself: between here and the server's start another server, or a mere connection, would take it.
+/// Allocates local ports for servers that must know their port before they start. No port is returned twice, and none
+/// is in the ephemeral range, where another server or an outgoing connection could take it before the server starts.
 /// </summary>
 internal static class FreePorts
 {
@@ -26,7 +26,7 @@ internal static class FreePorts
             }
         }
 
-        throw new InvalidOperationException($"no port from {First} to {Last} is free");
+        throw new InvalidOperationException($"No port from {First} to {Last} is free.");
     }
 
     private static bool IsFree(int port)

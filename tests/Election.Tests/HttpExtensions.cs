@@ -4,7 +4,7 @@ namespace AspireElection;
 
 internal static class HttpExtensions
 {
-    /// <summary>How a request is answered that calls its server by this name.</summary>
+    /// <summary>Sends a GET request with the given <c>Host</c> header and returns the status code.</summary>
     public static async Task<HttpStatusCode> StatusAsync(this HttpClient http, string path, string host)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, path);

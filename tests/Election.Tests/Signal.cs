@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AspireElection;
 
-/// <summary>Linux signals, which .NET cannot send by itself.</summary>
+/// <summary>Sends Linux signals, for which .NET has no API.</summary>
 internal static class Signal
 {
     public const int Kill = 9;
@@ -10,7 +10,10 @@ internal static class Signal
     public const int Continue = 18;
     public const int Stop = 19;
 
-    /// <summary>A process that has ended meanwhile is no error: that is what the sender wanted or what the test will see.</summary>
+    /// <summary>
+    /// Sends a signal. A process that has already exited is not an error: either the sender wanted that, or the test
+    /// will detect it.
+    /// </summary>
     public static void Send(int process, int signal) => _ = KillNative(process, signal);
 
     [DllImport("libc", EntryPoint = "kill")]

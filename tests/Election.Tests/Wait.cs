@@ -2,15 +2,18 @@ using System.Diagnostics;
 
 namespace AspireElection;
 
-/// <summary>For what comes true by itself.</summary>
+/// <summary>Polls for conditions that become true asynchronously.</summary>
 internal static class Wait
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
-    /// <param name="holds">Is asked until it is true.</param>
-    /// <param name="what">For the failure.</param>
-    /// <param name="told">What else the failure tells.</param>
-    /// <param name="within">How long it may take at most.</param>
+    /// <summary>
+    /// Polls a condition until it is true, and throws <see cref="TimeoutException"/> if that takes too long.
+    /// </summary>
+    /// <param name="holds">The condition to poll.</param>
+    /// <param name="what">Describes the condition in the failure message.</param>
+    /// <param name="told">Provides additional diagnostics for the failure message.</param>
+    /// <param name="within">The maximum time to wait. The default is 20 seconds.</param>
     public static async Task UntilAsync(Func<Task<bool>> holds, string what, Func<string>? told = null, TimeSpan? within = null)
     {
         var longest = within ?? Limit;
@@ -18,7 +21,7 @@ internal static class Wait
         while (!await holds())
         {
             if (waited.Elapsed > longest)
-                throw new TimeoutException($"Not within {longest.TotalSeconds} s: {what}.\n{told?.Invoke()}");
+                throw new TimeoutException($"Condition not met within {longest.TotalSeconds} s: {what}.\n{told?.Invoke()}");
             // A poll can render a whole page, so long waits back off. Benchmarks need the full resolution.
             var pauseMs = TimingBounds.Enforced ? 5 : Math.Clamp(waited.ElapsedMilliseconds / 10, 5, 50);
             await Task.Delay(TimeSpan.FromMilliseconds(pauseMs));

@@ -1,12 +1,12 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>What <c>./run bench --quick</c> fails for: the library has become slower.</summary>
+/// <summary>Tests the rule by which <c>./run bench --quick</c> detects a performance regression.</summary>
 public sealed class ComparisonTests
 {
     private const string Figure = "Redis: hand-over";
 
     [Fact]
-    public void A_ratio_is_worse_when_it_is_by_more_than_half()
+    public void A_ratio_more_than_50_percent_above_the_committed_one_is_a_regression()
     {
         Assert.True(Compared(committed: 1.2, 1.81).IsWorse);
         Assert.False(Compared(committed: 1.2, 1.79).IsWorse);
@@ -14,7 +14,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void The_best_of_several_measurements_counts()
+    public void The_best_of_several_measurements_is_compared()
     {
         Assert.False(Compared(committed: 1.2, 9, 1.3, 4).IsWorse);
         Assert.True(Compared(committed: 1.2, 9, 4).IsWorse);

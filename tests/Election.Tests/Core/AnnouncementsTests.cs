@@ -2,13 +2,13 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What the leader of a process tells everybody in it, and that nobody can hold it up.</summary>
+/// <summary>Tests the leader's in-process announcements, and that no listener can block them.</summary>
 public sealed class AnnouncementsTests
 {
     private static readonly Leader Someone = new("node-1", "a", null, 7, default);
 
     [Fact]
-    public void A_leader_announces_itself_and_beats_and_its_followers_acknowledge() => SimulatedWorld.Run(async world =>
+    public void A_leader_announces_itself_and_sends_heartbeats_that_its_followers_acknowledge() => SimulatedWorld.Run(async world =>
     {
         var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
         using var listener = announcements.Listen();
@@ -23,14 +23,14 @@ public sealed class AnnouncementsTests
         Assert.Equal(["Leads", "Heartbeat", "Heartbeat", "Heartbeat"], heard.Select(a => a.GetType().Name));
         Assert.All(heard, a => Assert.Equal((Nodes.Election, "node-1", leader.Leadership!.Token), (a.Election, a.Leader.NodeId, a.Leader.Term)));
         Assert.Equal([1, 2, 3], heard.OfType<Announcement.Heartbeat>().Select(h => h.Number));
-        // Told are also this test and the leader itself; who acknowledges are those who follow.
+        // The notified listeners include this test and the leader itself; only the followers acknowledge.
         Assert.All(heard.OfType<Announcement.Heartbeat>(), h => Assert.Equal((4, 6), (h.Acknowledged, h.Told)));
         Assert.Same(heard[^1], announcements.LastHeartbeat);
         Assert.Equal(6, announcements.Listeners);
 
         await leader.StopAsync();
         Assert.Equal(5, announcements.Listeners);
-        await world.UntilAsync(() => followers.Exists(f => f.IsLeader), TimeSpan.FromSeconds(1), "another takes over");
+        await world.UntilAsync(() => followers.Exists(f => f.IsLeader), TimeSpan.FromSeconds(1), "another node takes over");
         await world.PassAsync(Nodes.RenewPeriod + TimeSpan.FromSeconds(0.1));
         Assert.Equal("Leads", heard[4].GetType().Name);
         Assert.Equal((3, 1), (announcements.LastHeartbeat!.Acknowledged, announcements.LastHeartbeat.Number));
@@ -42,7 +42,7 @@ public sealed class AnnouncementsTests
     });
 
     [Fact]
-    public void Followers_stand_ready_when_the_heartbeats_stop_before_the_seat_is_free() => SimulatedWorld.Run(async world =>
+    public void Followers_become_candidates_when_heartbeats_stop_before_the_lease_expires() => SimulatedWorld.Run(async world =>
     {
         var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
         var (leader, way) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
@@ -53,15 +53,15 @@ public sealed class AnnouncementsTests
         way.OnRenew = (_, _) => throw new StoreUnavailableException("the leader is cut off");
         way.OnAcquire = _ => throw new StoreUnavailableException("the leader is cut off");
         way.OnRelease = () => throw new StoreUnavailableException("the leader is cut off");
-        await world.UntilAsync(() => follower.Role == Role.Candidate, Nodes.Lease, "the follower stands ready");
+        await world.UntilAsync(() => follower.Role == Role.Candidate, Nodes.Lease, "the follower becomes a candidate");
         Assert.False(follower.IsLeader);
-        Assert.False(leader.IsLeader, "nobody stands ready while the leader still believes");
+        Assert.False(leader.IsLeader, "the leader must step down before a follower becomes a candidate");
         await world.UntilAsync(() => follower.IsLeader, Nodes.Lease, "the follower leads");
         Assert.InRange(world.Clock.Now - last, Nodes.Trust.Ticks, Nodes.Lease.Ticks + TimeSpan.TicksPerSecond);
     });
 
     [Fact]
-    public void A_leader_elsewhere_whose_heartbeats_were_never_heard_here_is_not_missed() => SimulatedWorld.Run(async world =>
+    public void A_follower_expects_no_heartbeats_from_a_leader_in_another_process() => SimulatedWorld.Run(async world =>
     {
         var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
         await nodes.LeaderAsync("node-1");
@@ -71,7 +71,7 @@ public sealed class AnnouncementsTests
     });
 
     [Fact]
-    public async Task Who_joins_late_is_told_who_leads_and_nothing_of_a_term_that_is_over()
+    public async Task A_late_listener_receives_the_current_leader_but_not_an_ended_term()
     {
         var announcements = new Announcements("jobs");
         announcements.Lead(Someone);
@@ -84,7 +84,7 @@ public sealed class AnnouncementsTests
     }
 
     [Fact]
-    public async Task A_slow_listener_loses_the_oldest_which_it_and_the_metric_count_and_a_quick_one_loses_nothing()
+    public async Task Only_a_slow_listener_drops_its_oldest_announcements_and_the_drops_are_counted()
     {
         var election = $"loss-{Guid.NewGuid():N}";
         var counted = 0L;
@@ -114,7 +114,7 @@ public sealed class AnnouncementsTests
     }
 
     [Fact]
-    public async Task Ten_thousand_that_do_not_read_hold_up_nobody()
+    public async Task Ten_thousand_idle_listeners_block_neither_the_leader_nor_other_listeners()
     {
         const int Many = 10_000;
         const int Beats = 20;
@@ -131,7 +131,7 @@ public sealed class AnnouncementsTests
     }
 
     [Fact]
-    public async Task Listeners_join_and_leave_while_announcements_flow()
+    public async Task Listeners_can_join_and_leave_while_announcements_are_published()
     {
         var announcements = new Announcements("jobs", capacity: 8);
         using var over = new CancellationTokenSource(TimeSpan.FromSeconds(30));
@@ -164,7 +164,7 @@ public sealed class AnnouncementsTests
     }
 
     [Fact]
-    public void A_heartbeat_is_acknowledged_once_by_each()
+    public void A_heartbeat_counts_one_acknowledgment_per_listener()
     {
         var announcements = new Announcements("jobs");
         using var one = announcements.Listen();
@@ -178,7 +178,7 @@ public sealed class AnnouncementsTests
     }
 
     [Fact]
-    public void Announcements_of_another_election_are_refused() => SimulatedWorld.Run(world =>
+    public void Announcements_of_another_election_or_with_zero_capacity_are_rejected() => SimulatedWorld.Run(world =>
     {
         var wrong = Assert.Throws<ArgumentException>(() => new Nodes(world).New("node-1", o => o.Announcements = new Announcements("other")));
         Assert.Contains("'other'", wrong.Message, StringComparison.Ordinal);

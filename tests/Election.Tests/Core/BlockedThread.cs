@@ -1,9 +1,12 @@
 namespace AspireElection.Tests.Core;
 
-/// <summary>A UI thread that is blocked: what is posted to its context never runs.</summary>
+/// <summary>Simulates a blocked UI thread: callbacks posted to this synchronization context never run.</summary>
 internal sealed class BlockedThread : SynchronizationContext
 {
-    /// <summary>Runs the action on such a thread, and fails if it hangs or leaves the thread with another context.</summary>
+    /// <summary>
+    /// Runs the action on a blocked UI thread. Fails if the action hangs or replaces the thread's synchronization
+    /// context.
+    /// </summary>
     public static Task RunAsync(Action action) => Task.Factory.StartNew(
         () =>
         {

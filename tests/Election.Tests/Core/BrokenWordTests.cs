@@ -4,27 +4,30 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What a leader does when its store has handed the seat to another although its lease has not ended.</summary>
+/// <summary>
+/// Tests how nodes react when the store loses acknowledged writes and can grant a lease that has not expired to another
+/// node.
+/// </summary>
 public sealed class BrokenWordTests
 {
     [Fact]
-    public void With_its_connection_up_a_leader_stops_within_50_ms_of_another_term() => SimulatedWorld.Run(async world =>
+    public void A_connected_leader_steps_down_within_50_ms_of_another_term_starting() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         LossReason? reason = null;
         var (first, _) = await nodes.LeaderAsync("node-1", o => o.Callbacks.LostLeadership = (_, why) => reason = why);
         await world.PassAsync(TimeSpan.FromSeconds(1));
         nodes.Wipe();
-        // Who knows nothing of the first term takes the seat at once.
+        // The second node has never seen the first term, so it acquires the lease immediately.
         var (second, _) = await nodes.LeaderAsync("node-2");
         await world.PassAsync(TimeSpan.FromMilliseconds(50));
-        Assert.False(first.IsLeader, "two lead");
+        Assert.False(first.IsLeader, "split brain: both nodes are leaders");
         Assert.True(second.IsLeader);
         Assert.Equal(LossReason.Lost, reason);
     });
 
     [Fact]
-    public void A_new_campaign_keeps_a_renewal_that_the_watch_has_missed() => SimulatedWorld.Run(async world =>
+    public void A_new_campaign_keeps_a_known_renewal_that_the_watch_missed() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         await nodes.LeaderAsync("node-1");
@@ -35,25 +38,25 @@ public sealed class BrokenWordTests
         first.Saw(renewed);
         way.OnAcquire = _ => throw new StoreUnavailableException("restarts");
         follower.Priority = -1;
-        await world.UntilAsync(() => way.Candidacy != first, TimeSpan.FromSeconds(1), "it stands anew");
+        await world.UntilAsync(() => way.Candidacy != first, TimeSpan.FromSeconds(1), "the follower starts a new campaign");
         Assert.Equal(renewed, Assert.Single(way.Candidacy!.KnownTerms));
     });
 
     [Fact]
-    public void A_term_that_the_store_took_back_before_its_confirmed_end_is_reported() => SimulatedWorld.Run(async world =>
+    public void A_term_that_the_store_revokes_before_its_confirmed_expiry_is_reported() => SimulatedWorld.Run(async world =>
     {
         using var log = new KeptLog();
         var nodes = new Nodes(world, log);
         var (leader, _) = await nodes.LeaderAsync("node-1");
         var term = leader.Leadership!.Token;
         nodes.Wipe();
-        await world.UntilAsync(() => leader.Leadership?.Token != term, Nodes.Lease, "the term is over");
+        await world.UntilAsync(() => leader.Leadership?.Token != term, Nodes.Lease, "the term ends");
         Assert.Contains(log.Lines, l => l.Contains($"took term {term}", StringComparison.Ordinal));
         Assert.Contains(log.Lines, l => l.Contains(nodes.Store.Promise, StringComparison.Ordinal));
     });
 
     [Fact]
-    public void A_term_that_ended_in_order_is_logged_with_its_reason_and_not_reported() => SimulatedWorld.Run(async world =>
+    public void A_term_that_ends_normally_is_logged_with_its_reason_and_not_reported_as_revoked() => SimulatedWorld.Run(async world =>
     {
         using var log = new KeptLog();
         var (leader, _) = await new Nodes(world, log).LeaderAsync("node-1");
@@ -66,12 +69,12 @@ public sealed class BrokenWordTests
         Assert.DoesNotContain(log.Lines, l => l.Contains("took term", StringComparison.Ordinal));
     });
 
-    // On real threads: in the simulation the end of trust and its telling are one step.
+    // This test uses real threads, because the simulation ends the trust window and reports the loss in a single step.
     [Fact]
-    public async Task An_expired_seat_is_not_given_back_before_its_end_was_told()
+    public async Task An_expired_lease_is_not_released_before_the_loss_of_leadership_is_signaled()
     {
         var bound = TimingBounds.Generous;
-        // A user's logger that hangs when the end of a leadership is told.
+        // Simulates an application logger that blocks while the loss of leadership is logged.
         using var goesOn = new ManualResetEventSlim();
         var stuck = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var log = new KeptLog(logging: line =>
@@ -97,7 +100,7 @@ public sealed class BrokenWordTests
         Assert.False(held.Lost.IsCancellationRequested);
         goesOn.Set();
         await released.Task.WaitAsync(bound);
-        // It is cancelled on a thread of its own, which may be late.
+        // The token is canceled on a dedicated thread, which may run late.
         await SimulatedWorld.CancelledAsync(held.Lost).WaitAsync(bound);
     }
 }

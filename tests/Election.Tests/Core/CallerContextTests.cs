@@ -8,7 +8,10 @@ using static AspireElection.Tests.Core.BlockedThread;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>A caller may block on any call, whatever its context or scheduler.</summary>
+/// <summary>
+/// Verifies that a caller can block on any call without a deadlock, whatever its synchronization context or task
+/// scheduler.
+/// </summary>
 public sealed class CallerContextTests
 {
     private static readonly Dictionary<string, Action<Replica>> Calls = new()
@@ -34,10 +37,10 @@ public sealed class CallerContextTests
     public static TheoryData<string> Names => [.. Calls.Keys];
 
     [Theory, MemberData(nameof(Names))]
-    public Task A_blocked_UI_thread_can_wait_for_a_job_and_then(string call) => RunAsync(() => WaitThen(Calls[call]));
+    public Task A_blocked_UI_thread_can_wait_for_a_job_and_then_block_on_another_call(string call) => RunAsync(() => WaitThen(Calls[call]));
 
     [Fact]
-    public Task A_task_on_a_single_threaded_scheduler_can_block() => Task.Factory
+    public Task A_task_on_a_single_threaded_scheduler_can_block_without_a_deadlock() => Task.Factory
         .StartNew(() => WaitThen(Calls["dispose the host"]), CancellationToken.None, TaskCreationOptions.None, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler)
         .WaitAsync(TimeSpan.FromMinutes(1));
 

@@ -4,7 +4,7 @@ using AspireElection.Tests.Mistakes;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What keeps stores and core apart.</summary>
+/// <summary>Enforces the conventions of the source tree, such as the separation of the stores from the core.</summary>
 public sealed partial class ConventionTests
 {
     private static readonly string Election = Path.Combine(SourceFolder.Root, "Election");
@@ -13,10 +13,10 @@ public sealed partial class ConventionTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public void A_store_uses_the_contracts_time_and_its_client_and_nothing_else_of_the_library(string store)
+    public void A_store_depends_only_on_the_contracts_on_timing_and_on_its_own_client(string store)
     {
         var folder = Path.Combine(Election, store);
-        // Only extension methods that make a store known to a host or count a refused write may look further.
+        // Extension methods are exempt, because they register a store with a host or count a rejected write.
         var foreign = OfStore(folder)
             .Where(file => !Path.GetFileName(file).EndsWith("Extensions.cs", StringComparison.Ordinal))
             .SelectMany(file => Usings().Matches(File.ReadAllText(file)).Select(m => (File: Path.GetFileName(file), Used: m.Groups[1].Value)))
@@ -29,7 +29,7 @@ public sealed partial class ConventionTests
     }
 
     [Fact]
-    public void The_core_does_not_leave_its_context()
+    public void Core_code_never_leaves_its_synchronization_context()
     {
         var leaving = Sources(Path.Combine(Election, "Core"))
             .Where(file => !file.Contains($"{Path.DirectorySeparatorChar}Stores{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
@@ -48,9 +48,12 @@ public sealed partial class ConventionTests
         Assert.Empty(open);
     }
 
-    /// <summary>Raised in one place alone, a project would be generated and run by another version than its packages are of, without an error.</summary>
+    /// <summary>
+    /// If only one of the two versions were raised, the AppHost would silently be generated and run by an SDK that does
+    /// not match its Aspire packages.
+    /// </summary>
     [Fact]
-    public void The_sdk_of_the_AppHost_is_of_its_packages_version()
+    public void The_AppHost_SDK_version_matches_the_Aspire_package_version()
     {
         var packages = XDocument.Load(Path.Combine(SourceFolder.Root, "Directory.Packages.props")).Descendants("PackageVersion")
             .Where(p => p.Attribute("Include")!.Value.StartsWith("Aspire.", StringComparison.Ordinal))
@@ -59,7 +62,10 @@ public sealed partial class ConventionTests
         Assert.Equal([sdk.Split('/')[1]], packages.Distinct());
     }
 
-    /// <summary>Fenced writes and migrations lie beside a store: they serve users, whichever store they elect in.</summary>
+    /// <summary>
+    /// Lists the source files of a store, except for fenced writes and migrations: those share its folder but serve
+    /// applications regardless of the store that runs the election.
+    /// </summary>
     private static IEnumerable<string> OfStore(string folder) =>
         Sources(folder).Where(f => Path.GetFileName(Path.GetDirectoryName(f)) is not ("Fencing" or "Migrations"));
 

@@ -2,7 +2,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>The thread that ends trust on time, on the real clock.</summary>
+/// <summary>Tests, on the real clock, the threads that end a trust window on time and cancel its tokens.</summary>
 public sealed class DeadlineThreadTests
 {
     private static readonly TimeSpan Bound = TimingBounds.Generous;
@@ -10,7 +10,7 @@ public sealed class DeadlineThreadTests
     private readonly BootClock _clock = BootClock.Instance;
 
     [Fact]
-    public async Task A_deadline_fires_not_early_soon_after_and_on_no_pool_thread()
+    public async Task A_deadline_fires_no_earlier_than_its_due_time_and_not_on_a_pool_thread()
     {
         var thread = new DeadlineThread(_clock);
         var deadline = _clock.After(TimeSpan.FromMilliseconds(50));
@@ -22,7 +22,7 @@ public sealed class DeadlineThreadTests
     }
 
     [Fact]
-    public async Task A_deadline_that_moved_fires_at_its_new_time_and_none_before_its_own()
+    public async Task A_postponed_deadline_fires_at_its_new_time_and_no_deadline_fires_early()
     {
         var thread = new DeadlineThread(_clock);
         var (first, second) = (new TaskCompletionSource<long>(), new TaskCompletionSource<long>());
@@ -36,7 +36,7 @@ public sealed class DeadlineThreadTests
     }
 
     [Fact]
-    public async Task A_deadline_that_was_taken_away_does_not_fire()
+    public async Task A_removed_deadline_does_not_fire()
     {
         var thread = new DeadlineThread(_clock);
         var fired = false;
@@ -50,18 +50,18 @@ public sealed class DeadlineThreadTests
     }
 
     [Fact]
-    public void The_boot_clock_is_not_behind_the_clock_that_stands_still_in_a_suspend()
+    public void The_boot_clock_is_not_behind_the_system_clock_that_pauses_during_suspend()
     {
         var before = TimeProvider.System.GetTimestamp() / (double)TimeProvider.System.TimestampFrequency;
         Assert.True(_clock.GetTimestamp() / (double)_clock.TimestampFrequency >= before);
     }
 
     [Fact]
-    public async Task Cancelling_goes_on_although_a_users_callback_throws_or_listens_no_more()
+    public async Task Cancellation_continues_after_a_throwing_callback_or_a_disposed_source()
     {
         var threads = new CancellationThreads();
         using var throwing = new CancellationTokenSource();
-        throwing.Token.Register(() => throw new InvalidOperationException("a user's mistake"));
+        throwing.Token.Register(() => throw new InvalidOperationException("a bug in application code"));
         var gone = new CancellationTokenSource();
         gone.Dispose();
         using var last = new CancellationTokenSource();
@@ -75,7 +75,7 @@ public sealed class DeadlineThreadTests
     }
 
     [Fact]
-    public async Task A_callback_that_blocks_holds_up_nobody_elses_cancellation()
+    public async Task A_blocking_callback_does_not_delay_other_cancellations()
     {
         var threads = new CancellationThreads();
         using var free = new ManualResetEventSlim();
@@ -102,7 +102,10 @@ public sealed class DeadlineThreadTests
         }
     }
 
-    /// <summary>One that is moved does so as soon as it is watched, so that no busy machine can be too late for that.</summary>
+    /// <summary>
+    /// A test deadline. If <c>movedTo</c> is set, the deadline moves right after its first read, so a busy machine
+    /// cannot move it too late.
+    /// </summary>
     private sealed class Deadline(long at, Action due, long? movedTo = null) : IDeadline
     {
         private bool _isWatched;

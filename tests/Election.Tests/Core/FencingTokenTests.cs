@@ -8,7 +8,7 @@ public sealed class FencingTokenTests
     [InlineData(0, 3_000, 1_000, 3_001)]
     [InlineData(1_000, 0, 1_000, 1_001)]
     [InlineData(1_000, 0, 1L << 53, 1_001)]
-    public void Is_above_what_was_stored_and_seen_and_not_below_the_servers_time(long stored, long seen, long now, long next) =>
+    public void The_next_token_exceeds_the_stored_and_seen_tokens_and_is_at_least_the_server_time(long stored, long seen, long now, long next) =>
         Assert.Equal(next, FencingToken.Next(stored, seen, now));
 
     [Fact]

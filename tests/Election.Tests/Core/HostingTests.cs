@@ -9,7 +9,7 @@ using Microsoft.Extensions.Options;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>An election in a host, as a user adds it.</summary>
+/// <summary>Tests an election that is added to a generic host through the public API.</summary>
 public sealed class HostingTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
@@ -31,14 +31,14 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Hosts_that_use_one_folder_follow_each_other()
+    public async Task Hosts_that_share_a_folder_take_over_from_each_other()
     {
         using var folder = new LockFolder();
         await TwoHosts.FollowEachOtherAsync(election => election.UseFile(folder.Path));
     }
 
     [Fact]
-    public async Task A_host_takes_no_harm_of_a_user_who_campaigns_before_it_has_started()
+    public async Task Campaigning_before_the_host_starts_does_not_disturb_the_host()
     {
         await using var store = new InProcessStore(BootClock.Instance);
         using var host = Build(election => election.UseInProcess(store));
@@ -51,7 +51,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Wrong_settings_end_the_start_with_all_problems()
+    public async Task Invalid_options_fail_startup_and_all_problems_are_reported()
     {
         await using var store = new InProcessStore(BootClock.Instance);
         var builder = Host.CreateApplicationBuilder();
@@ -66,7 +66,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public void An_election_without_a_store_says_so()
+    public void An_election_without_a_store_throws_a_descriptive_error()
     {
         using var host = Build(_ => { });
         var wrong = Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<Elections>());
@@ -74,21 +74,21 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Of_services_and_jobs_that_cannot_be_the_users_own_classes_are_named()
+    public async Task Errors_about_invalid_services_and_jobs_name_the_application_classes()
     {
         using var host = Build(election => election.UseInProcess()
             .AddLeaderService<Idle>().AddLeaderService<Idle>().AddLeaderService<Idle>("no name").AddLeaderJob<AtNoHour>());
         var wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
         Assert.StartsWith(
             "Jobs of election 'jobs': Idle.Name is 'no name'; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -; "
-            + "'Idle' is the name of Idle and Idle; allowed: one job of a name; AtNoHour.Schedule: '0 25 * * *' is no cron expression: ",
+            + "'Idle' is the name of Idle and Idle; allowed: one job of a name; InvalidCronJob.Schedule: '0 25 * * *' is no cron expression: ",
             wrong.Message,
             StringComparison.Ordinal);
         Assert.DoesNotContain('\n', wrong.Message);
     }
 
     [Fact]
-    public async Task Two_elections_may_each_have_a_job_of_one_name()
+    public async Task Two_elections_can_each_have_a_job_with_the_same_name()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.AddElection("one", options => options.NodeId = "node-1").UseInProcess().AddLeaderJob<Remembering>();

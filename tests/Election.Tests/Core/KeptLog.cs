@@ -3,9 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>A log whose lines a test reads.</summary>
-/// <param name="from">The lowest level that is kept.</param>
-/// <param name="logging">Called before a line is kept, on the thread that logs.</param>
+/// <summary>A logger that captures formatted messages for a test to read.</summary>
+/// <param name="from">The lowest level that is captured.</param>
+/// <param name="logging">Called on the logging thread before a message is captured.</param>
 internal sealed class KeptLog(LogLevel from = LogLevel.Trace, Action<EventId>? logging = null) : ILogger, ILoggerProvider
 {
     public ConcurrentQueue<string> Lines { get; } = new();
@@ -25,6 +25,6 @@ internal sealed class KeptLog(LogLevel from = LogLevel.Trace, Action<EventId>? l
 
     public void Dispose()
     {
-        // The lines are the test's.
+        // The test may still read the captured lines after disposal.
     }
 }

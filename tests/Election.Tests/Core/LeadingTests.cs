@@ -2,18 +2,18 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What a leader may believe, and for how long.</summary>
+/// <summary>Tests when, and for how long, a leader may trust its leadership.</summary>
 public sealed class LeadingTests
 {
     [Fact]
-    public void Without_an_answer_trust_ends_a_margin_before_the_lease_counted_from_the_sending() => SimulatedWorld.Run(async world =>
+    public void Without_a_response_trust_ends_at_send_time_plus_lease_duration_minus_margin() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = await new Nodes(world).LeaderAsync("node-1");
         var held = candidate.Leadership!;
         var anchor = world.Clock.Now;
         way.OnRenew = (_, _) => throw new TimeoutException();
         await world.PassAsync(Nodes.Trust - TimeSpan.FromMilliseconds(1));
-        Assert.True(held.IsTrusted, "unknown renewals do not end trust early");
+        Assert.True(held.IsTrusted, "renewals with an unknown outcome must not end trust early");
         await world.UntilAsync(() => !held.IsTrusted, TimeSpan.FromSeconds(1), "trust ends");
         Assert.Equal(anchor + Nodes.Trust.Ticks, world.Clock.Now);
         await world.PassAsync(TimeSpan.FromMilliseconds(1));
@@ -22,7 +22,7 @@ public sealed class LeadingTests
     });
 
     [Fact]
-    public void Renewals_that_were_applied_and_never_answered_do_not_keep_the_seat_beyond_trust() => SimulatedWorld.Run(async world =>
+    public void Applied_but_unacknowledged_renewals_do_not_keep_the_lease_beyond_the_trust_window() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (silent, way) = await nodes.LeaderAsync("node-1");
@@ -34,11 +34,11 @@ public sealed class LeadingTests
             throw new TimeoutException();
         };
         await world.UntilAsync(() => !held.IsTrusted, Nodes.Lease, "trust ends");
-        await world.UntilAsync(() => waiting.IsLeader, TimeSpan.FromMilliseconds(100), "the other leads");
+        await world.UntilAsync(() => waiting.IsLeader, TimeSpan.FromMilliseconds(100), "the other node leads");
     });
 
     [Fact]
-    public void A_seat_is_not_given_back_while_work_ignores_the_end_of_trust() => SimulatedWorld.Run(async world =>
+    public void The_lease_is_not_released_while_work_continues_after_the_trust_window() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var end = new TaskCompletionSource();
@@ -51,11 +51,11 @@ public sealed class LeadingTests
         await world.PassAsync(TimeSpan.FromSeconds(1));
         Assert.False(released);
         end.SetResult();
-        await world.UntilAsync(() => released, TimeSpan.FromMilliseconds(100), "the seat is given back");
+        await world.UntilAsync(() => released, TimeSpan.FromMilliseconds(100), "the lease is released");
     });
 
     [Fact]
-    public void A_slow_successful_renewal_does_not_stretch_trust() => SimulatedWorld.Run(async world =>
+    public void A_slow_successful_renewal_extends_trust_only_from_its_send_time() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = await new Nodes(world).LeaderAsync("node-1");
         var held = candidate.Leadership!;
@@ -76,7 +76,7 @@ public sealed class LeadingTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_term_whose_renewal_is_refused_ends_now_and_is_disowned_when_nobody_here_acts_for_it_any_more(bool drains) => SimulatedWorld.Run(async world =>
+    public void A_rejected_renewal_ends_the_term_immediately_and_releases_it_after_the_work_stops(bool drains) => SimulatedWorld.Run(async world =>
     {
         var work = new TaskCompletionSource();
         var (candidate, way) = await new Nodes(world).LeaderAsync("node-1", o =>
@@ -88,24 +88,24 @@ public sealed class LeadingTests
         var released = 0;
         way.OnRelease = () =>
         {
-            Assert.True(work.Task.IsCompleted, "given up while its work goes on");
-            Assert.False(held.IsTrusted, "given up while this node believes in it");
+            Assert.True(work.Task.IsCompleted, "the lease was released while leader work was still running");
+            Assert.False(held.IsTrusted, "the lease was released while this node still trusted it");
             released++;
         };
         way.OnRenew = (_, _) => new ValueTask<RenewAnswer>(RenewAnswer.Lost);
         var resigning = drains ? candidate.ResignAsync() : Task.FromResult(false);
-        await world.UntilAsync(() => held.EndedBecause is not null, Nodes.RenewPeriod + TimeSpan.FromMilliseconds(1), "it ends");
+        await world.UntilAsync(() => held.EndedBecause is not null, Nodes.RenewPeriod + TimeSpan.FromMilliseconds(1), "the term ends");
         Assert.Equal(LossReason.Lost, held.EndedBecause);
         Assert.Equal(0, released);
         way.OnRenew = null;
         work.SetResult();
-        await world.UntilAsync(() => released > 0, Nodes.RenewPeriod, "it is given up");
+        await world.UntilAsync(() => released > 0, Nodes.RenewPeriod, "the lease is released");
         Assert.False(await resigning);
         Assert.Equal(1, released);
     });
 
     [Fact]
-    public void A_doubt_of_the_store_is_followed_by_a_renewal_at_once() => SimulatedWorld.Run(async world =>
+    public void A_renewal_request_from_the_store_triggers_an_immediate_renewal() => SimulatedWorld.Run(async world =>
     {
         var (_, way) = await new Nodes(world).LeaderAsync("node-1");
         await world.PassAsync(TimeSpan.FromMilliseconds(10));
@@ -116,13 +116,13 @@ public sealed class LeadingTests
     });
 
     [Fact]
-    public void A_doubt_that_comes_while_the_grant_is_on_its_way_is_not_forgotten() => SimulatedWorld.Run(async world =>
+    public void A_renewal_request_that_arrives_while_the_grant_is_in_flight_is_not_lost() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = new Nodes(world).New("node-1");
         way.OnAcquire = async acquire =>
         {
             var grant = await acquire();
-            // The session ended before anybody could hold the term that it gave.
+            // The store session ended before the candidate received the term that the session granted.
             way.Candidacy!.RenewNow();
             return grant;
         };
@@ -132,7 +132,7 @@ public sealed class LeadingTests
     });
 
     [Fact]
-    public void A_hanging_renewal_is_given_up_after_a_renew_period_and_tried_again() => SimulatedWorld.Run(async world =>
+    public void A_hanging_renewal_is_abandoned_after_a_renew_period_and_retried() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = await new Nodes(world).LeaderAsync("node-1");
         way.OnRenew = async (renew, cancelled) =>
@@ -147,28 +147,28 @@ public sealed class LeadingTests
     });
 
     [Fact]
-    public void After_a_suspend_longer_than_the_lease_it_does_not_lead_for_one_instant() => SimulatedWorld.Run(async world =>
+    public void After_a_suspend_longer_than_the_lease_the_node_is_immediately_not_the_leader() => SimulatedWorld.Run(async world =>
     {
         var (candidate, _) = await new Nodes(world).LeaderAsync("node-1");
         var held = candidate.Leadership!;
         world.Clock.Skip(TimeSpan.FromMinutes(1));
         Assert.False(candidate.IsLeader);
         Assert.False(held.IsTrusted);
-        await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease, "it is elected again");
+        await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease, "the node is elected again");
         Assert.True(candidate.Leadership!.Token > held.Token);
     });
 
     [Fact]
-    public void A_leadership_that_ended_while_the_process_stood_still_says_when() => SimulatedWorld.Run(async world =>
+    public void A_leadership_that_expired_during_a_process_pause_reports_the_actual_end_time() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = await new Nodes(world).LeaderAsync("node-1");
         using var changes = candidate.Subscribe();
         var held = candidate.Leadership!;
-        way.Away = new StoreUnavailableException("away");
+        way.Away = new StoreUnavailableException("unavailable");
         var end = world.Clock.GetUtcNow() + held.TrustLeft;
         Assert.Null(held.EndedAt);
         world.Clock.Skip(TimeSpan.FromMinutes(1));
-        await world.UntilAsync(() => held.Lost.IsCancellationRequested, Nodes.Lease, "the end is told");
+        await world.UntilAsync(() => held.Lost.IsCancellationRequested, Nodes.Lease, "the loss of leadership is signaled");
         Assert.Equal(end, held.EndedAt);
         await foreach (var change in changes.ReadAsync())
         {
@@ -182,7 +182,7 @@ public sealed class LeadingTests
     [Theory]
     [InlineData(-3600)]
     [InlineData(3600)]
-    public void Steps_of_the_wall_clock_have_no_effect(int seconds) => SimulatedWorld.Run(async world =>
+    public void Wall_clock_jumps_do_not_affect_leadership(int seconds) => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
@@ -195,7 +195,7 @@ public sealed class LeadingTests
     });
 
     [Fact]
-    public void A_grant_that_arrives_after_its_lease_makes_no_leader_and_is_given_back() => SimulatedWorld.Run(async world =>
+    public void A_grant_that_arrives_after_its_trust_window_is_released_without_leading() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var told = false;
@@ -209,15 +209,15 @@ public sealed class LeadingTests
             return grant;
         };
         await candidate.StartAsync();
-        await world.UntilAsync(() => released > 0, Nodes.Lease * 2, "the seat is given back");
+        await world.UntilAsync(() => released > 0, Nodes.Lease * 2, "the lease is released");
         Assert.False(told);
         Assert.False(candidate.IsLeader);
         way.OnAcquire = null;
-        await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease * 3, "it leads by a grant in time");
+        await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease * 3, "the node leads after a timely grant");
     });
 
     [Fact]
-    public void The_work_is_told_at_the_end_of_trust_although_somebody_asked_before_the_deadline() => SimulatedWorld.Run(async world =>
+    public void Work_is_canceled_at_the_end_of_trust_even_if_IsLeader_detects_the_expiry_first() => SimulatedWorld.Run(async world =>
     {
         CancellationToken lost = default;
         var (leader, way) = await new Nodes(world).LeaderAsync("node-1", o => o.WhileLeading.Add(held =>
@@ -234,7 +234,7 @@ public sealed class LeadingTests
     });
 
     [Fact]
-    public void A_new_priority_counts_for_who_waits_already() => SimulatedWorld.Run(async world =>
+    public void A_priority_change_applies_to_a_candidate_that_is_already_waiting() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1", o => o.Priority = 10);
@@ -244,6 +244,6 @@ public sealed class LeadingTests
         third.Priority = 7;
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await leader.StopAsync();
-        await world.UntilAsync(() => third.IsLeader, TimeSpan.FromSeconds(1), "the better of those who wait leads");
+        await world.UntilAsync(() => third.IsLeader, TimeSpan.FromSeconds(1), "the waiting candidate with the higher priority leads");
     });
 }

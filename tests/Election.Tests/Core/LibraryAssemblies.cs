@@ -3,7 +3,7 @@ using AspireElection.Hosting;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What a reference to Election.csproj brings.</summary>
+/// <summary>The assemblies that a reference to Election.csproj brings in.</summary>
 internal static class LibraryAssemblies
 {
     public static IReadOnlyList<Assembly> All { get; } =

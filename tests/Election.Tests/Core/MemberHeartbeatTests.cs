@@ -2,31 +2,33 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What the members are listed as: true soon after each change, and without a herd.</summary>
+/// <summary>
+/// Verifies that the member list is accurate soon after each change, without a thundering herd of heartbeats.
+/// </summary>
 public sealed class MemberHeartbeatTests
 {
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public void A_follower_says_that_it_follows_within_a_retry_period_of_the_news() => SimulatedWorld.Run(async world =>
+    public void A_follower_publishes_its_role_within_a_retry_period_of_a_leader_change() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var followers = new List<Candidate>();
         for (var number = 2; number <= 6; number++)
             followers.Add((await nodes.StartAsync($"node-{number}", o => o.Observer = number == 6)).Candidate);
         foreach (var follower in followers)
-            await world.UntilAsync(() => follower.Members.Count > 0, Nodes.Lease * 2, "it is listed");
-        await world.UntilAsync(() => followers.Exists(f => f.IsLeader), Nodes.Lease, "one leads");
+            await world.UntilAsync(() => follower.Members.Count > 0, Nodes.Lease * 2, "the node is listed");
+        await world.UntilAsync(() => followers.Exists(f => f.IsLeader), Nodes.Lease, "a node leads");
         await world.PassAsync(RetryPeriod);
         var leader = followers.Single(f => f.IsLeader);
         await AreAsync(nodes, followers, leader);
 
         await leader.ResignAsync();
-        await world.UntilAsync(() => followers.Exists(f => f.IsLeader), TimeSpan.FromSeconds(1), "another leads");
+        await world.UntilAsync(() => followers.Exists(f => f.IsLeader), TimeSpan.FromSeconds(1), "another node leads");
         await world.PassAsync(RetryPeriod);
         var next = followers.Single(f => f.IsLeader);
         await RolesAreAsync(nodes, followers, next);
-        // The new term alone is no reason to speak sooner than it is time to.
+        // A new term alone does not trigger an early heartbeat.
         await world.PassAsync(Nodes.Lease);
         await AreAsync(nodes, followers, next);
         foreach (var follower in followers.OrderBy(f => f.IsLeader))
@@ -35,7 +37,7 @@ public sealed class MemberHeartbeatTests
     });
 
     [Fact]
-    public void A_node_counts_itself_among_the_living_before_the_store_has_answered() => SimulatedWorld.Run(async world =>
+    public void A_node_lists_itself_as_a_live_member_before_the_store_responds() => SimulatedWorld.Run(async world =>
     {
         var (node, way) = new Nodes(world).New("node-1");
         way.Away = new TimeoutException();
@@ -43,12 +45,12 @@ public sealed class MemberHeartbeatTests
         await node.StartAsync();
         Assert.Equal(node.Id, Assert.Single(node.LiveMembers).Id);
         way.Away = null;
-        await world.UntilAsync(() => node.IsLeader && node.Members.Count == 1, Nodes.Lease * 3, "it leads and is listed");
+        await world.UntilAsync(() => node.IsLeader && node.Members.Count == 1, Nodes.Lease * 3, "the node leads and is listed");
         Assert.Equal(node.Id, Assert.Single(node.LiveMembers).Id);
     });
 
     [Fact]
-    public void Who_hears_of_its_leader_only_after_it_has_joined_says_so_within_a_retry_period() => SimulatedWorld.Run(async world =>
+    public void A_node_that_sees_the_leader_after_joining_publishes_its_role_within_a_retry_period() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
@@ -77,7 +79,7 @@ public sealed class MemberHeartbeatTests
     });
 
     [Fact]
-    public void Who_was_elected_says_so_at_once_and_not_again_when_it_hears_of_itself() => SimulatedWorld.Run(async world =>
+    public void A_new_leader_sends_one_immediate_heartbeat_and_none_when_it_observes_its_own_term() => SimulatedWorld.Run(async world =>
     {
         var (only, way) = new Nodes(world).New("node-1");
         var beats = new List<Role>();
@@ -91,14 +93,14 @@ public sealed class MemberHeartbeatTests
     });
 
     [Fact]
-    public void Who_stands_for_a_seat_that_nobody_holds_says_so_and_says_the_same_only_once_a_period() => SimulatedWorld.Run(async world =>
+    public void A_node_publishes_becoming_a_candidate_and_an_unchanged_role_only_once_per_period() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (_, way) = await nodes.LeaderAsync("node-1");
         var (follower, own) = nodes.New("node-2");
         var beats = new List<(long At, Role Role)>();
-        // It cannot be granted the seat: so it is seen to stand.
-        own.OnAcquire = _ => throw new StoreUnavailableException("the line is closed");
+        // This node can never acquire the lease, so it stays a candidate long enough to be observed.
+        own.OnAcquire = _ => throw new StoreUnavailableException("the connection is closed");
         own.OnHeartbeat = () => beats.Add((world.Clock.Now, follower.Role));
         await follower.StartAsync();
         await world.PassAsync(Nodes.Lease * 3);
@@ -109,14 +111,14 @@ public sealed class MemberHeartbeatTests
 
         beats.Clear();
         way.Away = new StoreUnavailableException("cut off");
-        await world.UntilAsync(() => follower.Role == Role.Candidate, Nodes.Lease * 3, "nobody leads");
+        await world.UntilAsync(() => follower.Role == Role.Candidate, Nodes.Lease * 3, "no node leads");
         await world.PassAsync(RetryPeriod);
         Assert.Equal(Role.Candidate, beats[^1].Role);
         Assert.Contains(await nodes.Store.ListAsync(Nodes.Election, default), m => m is { Id.NodeId: "node-2", Role: Role.Candidate });
     });
 
     [Fact]
-    public void A_hand_over_makes_nobody_speak_who_stays_what_it_was() => SimulatedWorld.Run(async world =>
+    public void A_handover_triggers_no_extra_heartbeat_from_nodes_whose_role_is_unchanged() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
@@ -138,7 +140,7 @@ public sealed class MemberHeartbeatTests
         var next = Assert.Single(followers, f => f.IsLeader);
         foreach (var follower in followers.Where(f => f != next))
         {
-            // Each a period after the one before: a beat between them would have said what was no news.
+            // The heartbeats must be a full period apart, because an extra one would carry no new information.
             var own = beats.Where(b => b.Node == follower.Id.NodeId && b.At >= settled).Select(b => b.At).ToList();
             Assert.InRange(own.Count, 3, 4);
             Assert.All(own.Zip(own.Skip(1)), pair => Assert.InRange(pair.Second - pair.First, Nodes.Lease.Ticks, long.MaxValue));
@@ -146,7 +148,7 @@ public sealed class MemberHeartbeatTests
     });
 
     [Fact]
-    public void A_leader_whose_trust_has_ended_is_listed_as_none_while_its_work_still_drains() => SimulatedWorld.Run(async world =>
+    public void A_leader_whose_trust_has_ended_is_not_listed_as_leader_while_its_work_drains() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, way) = await nodes.LeaderAsync("node-1", o => o.WhileLeading.Add(async held =>
@@ -164,7 +166,7 @@ public sealed class MemberHeartbeatTests
     });
 
     [Fact]
-    public void A_leader_takes_the_silent_off_the_list() => SimulatedWorld.Run(async world =>
+    public void The_leader_removes_unresponsive_members_from_the_list() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         await nodes.Store.HeartbeatAsync(new Member(Nodes.Election, new CandidateId("dead", "x"), Role.Leader, 9, null, 0), default);
@@ -178,7 +180,7 @@ public sealed class MemberHeartbeatTests
     });
 
     [Fact]
-    public void Whoever_is_silent_goes_after_the_node_timeout_and_within_a_lease_more_off_all_lists() => SimulatedWorld.Run(async world =>
+    public void A_dead_member_leaves_all_lists_within_one_lease_duration_after_the_node_timeout() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
@@ -195,8 +197,8 @@ public sealed class MemberHeartbeatTests
             await world.PassAsync(TimeSpan.FromSeconds(pause));
         }
 
-        await world.UntilAsync(() => leader.Members.Count == 7 && follower.Members.Count == 7, Nodes.Lease * 1.1, "all are listed");
-        await world.UntilAsync(Look, timeout + Nodes.Lease, "all are off both lists");
+        await world.UntilAsync(() => leader.Members.Count == 7 && follower.Members.Count == 7, Nodes.Lease * 1.1, "all members are listed");
+        await world.UntilAsync(Look, timeout + Nodes.Lease, "all dead members are removed from both lists");
         Assert.All(onLeaders.Values, silence => Assert.InRange(silence, timeout, timeout + TimeSpan.FromMilliseconds(10)));
         Assert.All(onFollowers.Values, silence => Assert.InRange(silence, timeout, timeout + Nodes.Lease + TimeSpan.FromMilliseconds(10)));
         Assert.Equal(5, onFollowers.Count);
@@ -219,7 +221,7 @@ public sealed class MemberHeartbeatTests
     });
 
     [Fact]
-    public void While_all_are_heard_the_list_costs_the_leader_one_request_in_a_node_timeout_and_the_followers_none() => SimulatedWorld.Run(async world =>
+    public void With_all_members_alive_only_the_leader_runs_cleanup_once_per_node_timeout() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, way) = await nodes.LeaderAsync("node-1");
@@ -238,7 +240,8 @@ public sealed class MemberHeartbeatTests
         await world.PassAsync(leader.NodeTimeout * 10);
         Assert.InRange(removals, 9, 10);
         Assert.InRange(beats, 29, 31);
-        // A store whose times come of many clocks: one that is behind looks silent, and is not.
+        // Simulates a store whose timestamps come from several clocks: a live member whose clock is behind appears
+        // unresponsive.
         way.Recalls = self =>
         {
             _ = nodes.Store.HeartbeatAsync(self, default).AsTask();
@@ -254,18 +257,18 @@ public sealed class MemberHeartbeatTests
     }, limit: TimeSpan.FromMinutes(15));
 
     [Fact]
-    public void A_list_that_cannot_be_cleared_stops_no_heartbeat() => SimulatedWorld.Run(async world =>
+    public void A_failing_member_cleanup_does_not_stop_heartbeats() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         await nodes.Store.HeartbeatAsync(new Member(Nodes.Election, new CandidateId("dead", "x"), Role.Follower, 0, null, 0), default);
         var (leader, way) = await nodes.LeaderAsync("node-1");
         var beats = 0;
         way.OnHeartbeat = () => beats++;
-        way.OnRemoveStale = () => throw new StoreUnavailableException("it may not delete");
+        way.OnRemoveStale = () => throw new StoreUnavailableException("no permission to delete");
         await world.PassAsync(leader.NodeTimeout * 3);
         Assert.InRange(beats, 9, 9 * 5);
         way.OnRemoveStale = null;
-        await world.UntilAsync(() => leader.Members.Count == 1, Nodes.Lease * 1.1, "it is cleared");
+        await world.UntilAsync(() => leader.Members.Count == 1, Nodes.Lease * 1.1, "the dead member is removed");
     });
 
     private static async Task AreAsync(Nodes nodes, List<Candidate> followers, Candidate leader)

@@ -3,10 +3,12 @@ using AspireElection.Telemetry;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What this process measures of its elections: those of other tests, too, which run at the same time.</summary>
+/// <summary>
+/// Listens to the election metrics of this process, including those of other tests that run concurrently.
+/// </summary>
 internal static class Metrics
 {
-    /// <param name="measured">Told the instrument, the value and the tags of each measurement.</param>
+    /// <param name="measured">Receives the instrument name, the value and the tags of each measurement.</param>
     public static MeterListener Listen(Action<string, double, Dictionary<string, object?>> measured)
     {
         var meters = new MeterListener

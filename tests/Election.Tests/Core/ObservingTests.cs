@@ -2,13 +2,13 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What a node knows of the others, and whom it tells.</summary>
+/// <summary>Tests what a node observes about other nodes and the store, and how it notifies the application.</summary>
 public sealed class ObservingTests
 {
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public void Callbacks_and_stream_tell_the_same_story_in_order() => SimulatedWorld.Run(async world =>
+    public void Callbacks_and_the_change_stream_report_the_same_events_in_the_same_order() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var called = new List<string>();
@@ -25,7 +25,7 @@ public sealed class ObservingTests
         await second.StartAsync();
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await first.ResignAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
+        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await first.StopAsync();
         await reading;
@@ -34,13 +34,13 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void Nodes_that_are_started_together_do_not_beat_together_ever_after() => SimulatedWorld.Run(async world =>
+    public void Nodes_that_start_together_spread_out_their_heartbeats() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var beats = new List<long>();
         for (var i = 0; i < 50; i++)
         {
-            // Observers: a change of its role would make a node beat as well.
+            // The nodes are observers, because a role change would trigger an additional heartbeat.
             var (node, store) = nodes.New($"node-{i}", o => o.Observer = true);
             store.OnHeartbeat = () => beats.Add(world.Clock.Now);
             await node.StartAsync();
@@ -51,11 +51,11 @@ public sealed class ObservingTests
         beats.Clear();
         await world.PassAsync(lease);
         Assert.InRange(beats.Count, 49, 51);
-        Assert.True(beats.GroupBy(at => at / (lease.Ticks / 10)).Max(g => g.Count()) <= 15, "no tenth of a lease has much more than its share");
+        Assert.True(beats.GroupBy(at => at / (lease.Ticks / 10)).Max(g => g.Count()) <= 15, "heartbeats must be spread roughly evenly over the lease duration");
     });
 
     [Fact]
-    public void Who_follows_is_told_so_once_until_it_leads_or_nobody_does() => SimulatedWorld.Run(async world =>
+    public void BecameFollower_fires_once_until_the_node_leads_or_the_election_has_no_leader() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var told = new List<string>();
@@ -66,7 +66,7 @@ public sealed class ObservingTests
         var (watcher, _) = nodes.New("watcher", o =>
         {
             o.Observer = true;
-            o.Callbacks.BecameFollower = _ => told.Add("an observer follows nobody");
+            o.Callbacks.BecameFollower = _ => told.Add("unexpected callback on an observer");
         });
         await second.StartAsync();
         await third.StartAsync();
@@ -74,12 +74,12 @@ public sealed class ObservingTests
         await world.PassAsync(TimeSpan.FromSeconds(25));
         Assert.Equal(["2 follows node-1", "3 follows node-1"], told);
         await first.ResignAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
+        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
         await world.PassAsync(TimeSpan.FromSeconds(25));
         Assert.Equal(["2 follows node-1", "3 follows node-1", "1 follows node-2"], told);
         Assert.Equal("node-2", third.Leader?.NodeId);
         await second.StopAsync();
-        await world.UntilAsync(() => first.IsLeader, TimeSpan.FromSeconds(1), "the first leads");
+        await world.UntilAsync(() => first.IsLeader, TimeSpan.FromSeconds(1), "the first node leads");
         foreach (var node in new[] { watcher, third, first })
             await node.StopAsync();
         Assert.Equal(3, told.Count);
@@ -95,7 +95,7 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void A_leader_that_was_lost_sight_of_and_leads_on_is_no_second_one() => SimulatedWorld.Run(async world =>
+    public void A_leader_that_reappears_with_the_same_term_is_not_reported_as_a_new_leader() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
@@ -111,20 +111,21 @@ public sealed class ObservingTests
         await cut.StartAsync();
         await world.PassAsync(TimeSpan.FromSeconds(1));
         Assert.Equal(Role.Candidate, cut.Role);
-        await world.UntilAsync(() => cut.Role == Role.Follower, Nodes.Lease, "it hears of the leader again");
+        await world.UntilAsync(() => cut.Role == Role.Follower, Nodes.Lease, "the node observes the leader again");
         Assert.Equal(leader.Leadership!.Token, cut.Snapshot().Term);
         Assert.Equal(1, cut.Snapshot().Transitions);
         await world.PassAsync(RetryPeriod);
         Assert.Contains(await nodes.Store.ListAsync(Nodes.Election, default), m => m is { Id.NodeId: "node-2", Role: Role.Follower });
         await leader.StopAsync();
-        await world.UntilAsync(() => cut.IsLeader, TimeSpan.FromSeconds(1), "it leads");
+        await world.UntilAsync(() => cut.IsLeader, TimeSpan.FromSeconds(1), "the node leads");
         Assert.Equal(2, cut.Snapshot().Transitions);
         await cut.StopAsync();
         await reading;
         Assert.Equal(["new node-1", "follows node-1", "follows node-1", "new node-2"], called);
         Assert.Equal(["new node-1", "leaderless", "again node-1"], streamed.Take(3));
 
-        // As a quorum's peer tells it that hears nothing for a lease, or a store after its process stood still.
+        // Such a gap is reported by a quorum peer that receives nothing for a lease duration, or by a store after a
+        // process pause.
         async IAsyncEnumerable<Sighting> WithAGap(IAsyncEnumerable<Sighting> sightings)
         {
             var told = 0;
@@ -141,7 +142,7 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void A_subscriber_of_changes_reads_how_many_it_was_too_slow_for() => SimulatedWorld.Run(async world =>
+    public void A_slow_subscriber_can_read_how_many_changes_it_missed() => SimulatedWorld.Run(async world =>
     {
         var (only, _) = new Nodes(world).New("node-1");
         using var slow = only.Subscribe();
@@ -149,7 +150,7 @@ public sealed class ObservingTests
         for (var term = 0; term < 120; term++)
         {
             await only.ResignAsync();
-            await world.UntilAsync(() => only.IsLeader, TimeSpan.FromSeconds(5), "it leads again");
+            await world.UntilAsync(() => only.IsLeader, TimeSpan.FromSeconds(5), "the node leads again");
         }
 
         await only.StopAsync();
@@ -161,12 +162,12 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void A_callback_that_throws_costs_neither_the_election_nor_later_callbacks() => SimulatedWorld.Run(async world =>
+    public void A_throwing_callback_affects_neither_the_election_nor_later_callbacks() => SimulatedWorld.Run(async world =>
     {
         var lost = false;
         var (leader, _) = await new Nodes(world).LeaderAsync("node-1", o =>
         {
-            o.Callbacks.BecameLeader = _ => throw new InvalidOperationException("a user's mistake");
+            o.Callbacks.BecameLeader = _ => throw new InvalidOperationException("a bug in application code");
             o.Callbacks.LostLeadership = (_, _) => lost = true;
         });
         await world.PassAsync(TimeSpan.FromMinutes(1));
@@ -176,7 +177,7 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void A_gap_is_known_to_the_leader_that_ended_it_whichever_it_hears_first_grant_or_seat() => SimulatedWorld.Run(async world =>
+    public void A_new_leader_knows_the_leaderless_time_whether_the_grant_or_the_watch_arrives_first() => SimulatedWorld.Run(async world =>
     {
         foreach (var late in new[] { TimeSpan.Zero, TimeSpan.FromMilliseconds(50) })
         {
@@ -187,18 +188,18 @@ public sealed class ObservingTests
                 await world.PassAsync(late);
                 return grant;
             };
-            store.Away = new StoreUnavailableException("away");
-            await world.UntilAsync(() => !leader.IsLeader, TimeSpan.FromSeconds(11), "its trust ends");
+            store.Away = new StoreUnavailableException("unavailable");
+            await world.UntilAsync(() => !leader.IsLeader, TimeSpan.FromSeconds(11), "trust ends");
             await world.PassAsync(TimeSpan.FromSeconds(30));
             store.Away = null;
-            await world.UntilAsync(() => leader.IsLeader, TimeSpan.FromSeconds(30), "it leads again");
+            await world.UntilAsync(() => leader.IsLeader, TimeSpan.FromSeconds(30), "the node leads again");
             Assert.InRange(leader.Leadership!.LeaderlessBefore!.Value, TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(60));
             await leader.StopAsync();
         }
     });
 
     [Fact]
-    public void A_follower_knows_leader_term_and_members() => SimulatedWorld.Run(async world =>
+    public void A_follower_snapshot_contains_the_leader_the_term_and_the_members() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1", o => o.Address = () => "http://127.0.0.1:8081");
@@ -215,7 +216,7 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void An_observer_watches_and_never_stands() => SimulatedWorld.Run(async world =>
+    public void An_observer_sees_the_leader_and_never_campaigns() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (observer, _) = await nodes.StartAsync("watcher", o => o.Observer = true);
@@ -229,15 +230,15 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void Who_campaigns_as_an_observer_is_told_that_it_never_leads() => SimulatedWorld.Run(async world =>
+    public void Campaigning_as_an_observer_throws_instead_of_waiting_forever() => SimulatedWorld.Run(async world =>
     {
         var (observer, _) = new Nodes(world).New("watcher", o => o.Observer = true);
         var told = observer.CampaignAsync();
         await world.PassAsync(TimeSpan.FromSeconds(1));
-        Assert.True(told.IsCompleted, "it waits");
+        Assert.True(told.IsCompleted, "the campaign is still waiting");
         var wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => told);
         Assert.StartsWith("watcher is an observer of election 'jobs'", wrong.Message, StringComparison.Ordinal);
-        // It was not started by that, and can be.
+        // The failed campaign did not start the observer, so it can still be started.
         Assert.Equal(Role.Stopped, observer.Role);
         await observer.StartAsync();
         await world.PassAsync(TimeSpan.FromSeconds(1));
@@ -245,7 +246,7 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void While_the_store_is_away_it_stays_a_follower_says_why_and_recovers() => SimulatedWorld.Run(async world =>
+    public void While_the_store_is_unavailable_a_node_does_not_lead_reports_the_error_and_recovers() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = new Nodes(world).New("node-1");
         way.Away = new StoreUnavailableException("redis 127.0.0.1:6379 refused the connection; start it.");
@@ -255,14 +256,14 @@ public sealed class ObservingTests
         Assert.Equal(way.Away.Message, candidate.StoreTrouble);
         Assert.InRange(candidate.StoreOutage, TimeSpan.FromSeconds(29), TimeSpan.FromSeconds(31));
         way.Away = null;
-        await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease * 2, "it leads");
+        await world.UntilAsync(() => candidate.IsLeader, Nodes.Lease * 2, "the node leads");
         Assert.Null(candidate.StoreTrouble);
     });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_store_that_can_only_be_read_is_away_until_it_takes_heartbeats_again(bool recalls) => SimulatedWorld.Run(async world =>
+    public void A_read_only_store_counts_as_unavailable_until_it_accepts_heartbeats_again(bool recalls) => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         await nodes.LeaderAsync("node-1");
@@ -273,11 +274,11 @@ public sealed class ObservingTests
         Assert.Equal("node-1", candidate.Leader?.NodeId);
         Assert.InRange(candidate.StoreOutage, Nodes.Lease * 2, Nodes.Lease * 3);
         way.Recalls = recalls ? _ => new RecalledMembers([]) : null;
-        await world.UntilAsync(() => candidate.StoreTrouble is null, Nodes.Lease, "the store is back");
+        await world.UntilAsync(() => candidate.StoreTrouble is null, Nodes.Lease, "the store is available again");
     });
 
     [Fact]
-    public void Members_that_a_store_only_remembers_are_no_answer_of_its_server() => SimulatedWorld.Run(async world =>
+    public void A_cached_member_list_does_not_count_as_a_response_from_the_server() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = await DeafFollowerAsync(world);
         var took = candidate.Snapshot().StoreRoundTrip;
@@ -293,7 +294,7 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void A_store_that_stands_still_is_noticed_before_a_question_of_a_whole_lease_has_failed() => SimulatedWorld.Run(async world =>
+    public void An_unresponsive_store_is_detected_before_a_request_with_a_lease_long_timeout_fails() => SimulatedWorld.Run(async world =>
     {
         var (candidate, way) = await DeafFollowerAsync(world);
         Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
@@ -309,7 +310,7 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void Two_processes_of_one_name_are_two_candidates() => SimulatedWorld.Run(async world =>
+    public void Two_processes_with_the_same_node_ID_are_separate_candidates() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (one, _) = await nodes.LeaderAsync("node-1");
@@ -322,22 +323,25 @@ public sealed class ObservingTests
     });
 
     [Fact]
-    public void A_store_that_lost_its_data_gives_no_seat_away_that_a_candidate_knows_to_be_trusted_in() => SimulatedWorld.Run(async world =>
+    public void After_store_data_loss_a_follower_waits_until_the_known_leader_has_stepped_down() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, way) = await nodes.LeaderAsync("node-1");
         var (follower, _) = await nodes.StartAsync("node-2");
         await world.PassAsync(TimeSpan.FromSeconds(30));
         var held = leader.Leadership!;
-        // Only the leader is cut off, and then the store forgets.
+        // Only the leader is cut off, and then the store loses its data.
         way.Away = new StoreUnavailableException("cut off");
         nodes.Wipe();
-        await world.UntilAsync(() => follower.IsLeader, Nodes.Lease * 2, "the follower leads one day");
+        await world.UntilAsync(() => follower.IsLeader, Nodes.Lease * 2, "the follower eventually leads");
         Assert.False(held.IsTrusted);
         Assert.True(follower.Leadership!.Token > held.Token);
     });
 
-    /// <summary>One that has stood for three leases, and hears of its store by the answers to its heartbeats alone.</summary>
+    /// <summary>
+    /// Starts a follower whose only responses from the store are those to its heartbeats, and runs it for three lease
+    /// durations.
+    /// </summary>
     private static async Task<(Candidate Candidate, InterceptedStore Way)> DeafFollowerAsync(SimulatedWorld world)
     {
         var nodes = new Nodes(world);
@@ -349,7 +353,7 @@ public sealed class ObservingTests
         return (candidate, way);
     }
 
-    /// <summary>A watch over which nothing comes.</summary>
+    /// <summary>Simulates a watch that never yields an event.</summary>
     private static async IAsyncEnumerable<Sighting> NothingAsync()
     {
         await new TaskCompletionSource().Task;

@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Core;
 public sealed class OptionsTests
 {
     [Fact]
-    public void All_problems_are_reported_at_once_with_value_and_what_is_allowed()
+    public void All_problems_are_reported_together_with_the_value_and_the_allowed_range()
     {
         var problems = ElectionOptionsValidator.Problems("no spaces", new ElectionOptions
         {
@@ -23,7 +23,10 @@ public sealed class OptionsTests
         Assert.Equal(new ElectionOptionsProblem("RetryPeriod", "10s", "above 0, below the lease duration of 10s"), problems[4]);
     }
 
-    /// <summary>Heartbeat interval, election timeout and node timeout, and what belongs to them: each at its limit and just beyond.</summary>
+    /// <summary>
+    /// Checks the heartbeat interval, election timeout, node timeout and related durations at each limit and just
+    /// beyond it.
+    /// </summary>
     [Theory]
     [InlineData("LeaseDuration", 99, "LeaseDuration")]
     [InlineData("LeaseDuration", 100, null)]
@@ -45,7 +48,7 @@ public sealed class OptionsTests
     [InlineData("DrainLimit", 86_400_000, null)]
     [InlineData("DrainLimit", 0, null)]
     [InlineData("DrainLimit", -1, "DrainLimit")]
-    public void Durations_fit_the_lease_of_10_s_and_each_other(string setting, int milliseconds, string? problem)
+    public void Durations_are_validated_against_a_10_s_lease_and_against_each_other(string setting, int milliseconds, string? problem)
     {
         var options = new ElectionOptions { NodeId = "a" };
         typeof(ElectionOptions).GetProperty(setting)!.SetValue(options, TimeSpan.FromMilliseconds(milliseconds));
@@ -57,7 +60,7 @@ public sealed class OptionsTests
 
     [Theory]
     [MemberData(nameof(Durations))]
-    public void A_duration_above_24_h_or_far_below_0_is_a_problem_and_no_exception(string setting)
+    public void A_duration_above_24_h_or_far_below_0_is_reported_as_a_problem_without_throwing(string setting)
     {
         foreach (var wrong in (TimeSpan[])[TimeSpan.MaxValue, TimeSpan.FromHours(24) + TimeSpan.FromTicks(1), TimeSpan.MinValue, -TimeSpan.FromDays(2)])
         {
@@ -70,7 +73,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void A_longer_lease_needs_a_longer_node_timeout_and_a_shorter_one_a_shorter_renew_period()
+    public void A_longer_lease_needs_a_longer_node_timeout_and_a_shorter_lease_a_shorter_renew_period()
     {
         var options = new ElectionOptions { NodeId = "a", RenewPeriod = TimeSpan.FromSeconds(2), NodeTimeout = TimeSpan.FromSeconds(20) };
         Assert.Empty(ElectionOptionsValidator.Problems("jobs", options));
@@ -88,7 +91,7 @@ public sealed class OptionsTests
     [InlineData("a b", false)]
     [InlineData("a\n", false)]
     [InlineData("a/b", false)]
-    public void Names(string name, bool allowed) => Assert.Equal(allowed, ElectionOptionsValidator.IsName(name));
+    public void A_name_allows_only_ASCII_letters_digits_dots_underscores_and_hyphens(string name, bool allowed) => Assert.Equal(allowed, ElectionOptionsValidator.IsName(name));
 
     [Fact]
     public void A_name_has_at_most_128_characters()
@@ -98,7 +101,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public async Task A_candidate_refuses_wrong_options_and_a_second_start()
+    public async Task A_candidate_rejects_invalid_options_and_a_second_start()
     {
         await using var store = new InProcessStore(TimeProvider.System);
         var wrong = Assert.Throws<ArgumentException>(

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Core;
 
 /// <summary>
-/// Tests that cannot share the process with other tests: their listeners collect the gauges of every candidate, including the
-/// single-threaded simulated ones, or assert on spans that carry no tag to identify the test.
+/// Tests that cannot share the process with other tests: their listeners collect the gauges of every candidate,
+/// including the single-threaded simulated ones, or assert on spans that carry no tag to identify the test.
 /// </summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class ProcessWideListeners

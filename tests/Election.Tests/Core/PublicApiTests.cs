@@ -2,12 +2,15 @@ using AspireElection.Hosting;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>Programs that were written against a released version go on compiling.</summary>
+/// <summary>Verifies that applications written against a released version still compile.</summary>
 public sealed class PublicApiTests
 {
-    /// <summary>New members stand in <c>PublicAPI.Shipped.txt</c> of their project, and need not be added there.</summary>
+    /// <summary>
+    /// New members are listed in their project's <c>PublicAPI.Shipped.txt</c> and need not be added to
+    /// <c>public-api.txt</c>.
+    /// </summary>
     [Fact]
-    public void What_was_released_is_still_there()
+    public void Every_released_public_member_still_exists()
     {
         var surface = Surface.Of(LibraryAssemblies.All.Append(typeof(WebElectionExtensions).Assembly)).ToHashSet();
         Assert.All(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "public-api.txt")), released => Assert.Contains(released, surface));

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>The terms that a host goes through before the first real one.</summary>
+/// <summary>Tests the warm-up terms that a host runs before its first real term.</summary>
 [Collection(ProcessWideListeners.Name)]
 public sealed class RehearsalTests
 {
@@ -18,7 +18,7 @@ public sealed class RehearsalTests
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Nobody_is_told_of_it()
+    public async Task Warm_up_produces_no_metrics_spans_logs_or_store_entries()
     {
         var seen = new ConcurrentBag<string>();
         using var meters = Metrics.Listen((name, _, tags) =>
@@ -32,7 +32,7 @@ public sealed class RehearsalTests
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
             ActivityStarted = activity =>
             {
-                // A step without what it is a step of has no tags that would tell whose it is.
+                // A drain or release span without a parent has no tags that identify its node.
                 if (activity.GetTagItem("election.node.id") is Name || activity is { Parent: null, DisplayName: "drain" or "release" })
                     seen.Add($"span {activity.DisplayName}");
             },
@@ -62,7 +62,7 @@ public sealed class RehearsalTests
     }
 
     [Fact]
-    public async Task Who_does_not_want_it_has_none()
+    public async Task Warm_up_runs_no_terms_when_it_is_disabled()
     {
         using var rehearsal = new Rehearsal(BootClock.Instance, ElectionThreads.OfProcess);
         rehearsal.For(new ElectionOptions { Rehearses = false });
@@ -72,7 +72,7 @@ public sealed class RehearsalTests
     }
 
     [Fact]
-    public async Task It_ends_with_its_host_and_when_it_fails_and_nobody_is_told()
+    public async Task Warm_up_completes_without_an_error_when_it_is_stopped_or_fails()
     {
         using var stopped = new Rehearsal(BootClock.Instance, ElectionThreads.OfProcess);
         stopped.For(new ElectionOptions());

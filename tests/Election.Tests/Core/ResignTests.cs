@@ -2,11 +2,13 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>The orderly end of a leadership: told, drained, and only then released.</summary>
+/// <summary>
+/// Tests the graceful end of a leadership: leader work is signaled and drains, and only then is the lease released.
+/// </summary>
 public sealed class ResignTests
 {
     [Fact]
-    public void Work_drains_while_renewals_go_on_and_the_seat_is_released_after_it() => SimulatedWorld.Run(async world =>
+    public void Renewals_continue_while_work_drains_and_the_lease_is_released_afterwards() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var drained = false;
@@ -18,14 +20,14 @@ public sealed class ResignTests
             {
                 await SimulatedWorld.CancelledAsync(held.Resigning);
                 await world.PassAsync(TimeSpan.FromSeconds(20));
-                Assert.True(held.IsTrusted, "still the leader at the end of a drain longer than its lease");
+                Assert.True(held.IsTrusted, "the node must remain leader through a drain that outlasts the lease duration");
                 drained = true;
             });
         });
         way.OnRelease = () =>
         {
             releasedAfterDrain = drained;
-            Assert.False(leader.IsLeader, "believing ends before the seat is free");
+            Assert.False(leader.IsLeader, "the leader must step down before it releases the lease");
         };
         var before = way.Renewals;
         Assert.True(await leader.ResignAsync());
@@ -34,7 +36,7 @@ public sealed class ResignTests
     });
 
     [Fact]
-    public void A_resigned_leader_stands_back_for_a_newcomer_that_its_heartbeat_hears_of_first() => SimulatedWorld.Run(async world =>
+    public void A_resigned_leader_yields_to_a_new_node_that_its_heartbeat_discovers_first() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, way) = await nodes.LeaderAsync("node-1");
@@ -47,7 +49,7 @@ public sealed class ResignTests
     });
 
     [Fact]
-    public void A_drain_is_cut_at_its_limit() => SimulatedWorld.Run(async world =>
+    public void A_drain_is_canceled_at_the_drain_limit() => SimulatedWorld.Run(async world =>
     {
         var cutAt = 0L;
         var (leader, _) = await new Nodes(world).LeaderAsync("node-1", o =>
@@ -65,7 +67,7 @@ public sealed class ResignTests
     });
 
     [Fact]
-    public void Who_resigned_does_not_stand_for_one_lease_while_others_do() => SimulatedWorld.Run(async world =>
+    public void A_resigned_leader_yields_to_other_candidates_but_campaigns_again_if_none_takes_over() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("node-1");
@@ -73,19 +75,19 @@ public sealed class ResignTests
         var (third, _) = await nodes.StartAsync("node-3");
         await world.PassAsync(TimeSpan.FromSeconds(25));
         await first.ResignAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
+        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
         var resignedAt = world.Clock.Now;
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await second.StopAsync();
-        await world.UntilAsync(() => third.IsLeader, TimeSpan.FromSeconds(1), "the third leads, although the first would be before it in line");
+        await world.UntilAsync(() => third.IsLeader, TimeSpan.FromSeconds(1), "the third node leads, although the first would be ahead of it in the queue");
 
         await third.StopAsync();
-        await world.UntilAsync(() => first.IsLeader, TimeSpan.FromSeconds(4), "nobody else takes the seat, so the first stands again");
-        Assert.True(world.Clock.Now - resignedAt < Nodes.Lease.Ticks, "within the lease");
+        await world.UntilAsync(() => first.IsLeader, TimeSpan.FromSeconds(4), "the first node leads again, because no other node acquires the lease");
+        Assert.True(world.Clock.Now - resignedAt < Nodes.Lease.Ticks, "the first node must lead again within one lease duration");
     });
 
     [Fact]
-    public void Who_has_just_come_gets_the_seat_of_the_resigned() => SimulatedWorld.Run(async world =>
+    public void A_node_that_just_joined_takes_over_from_a_resigned_leader() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("node-1");
@@ -93,32 +95,32 @@ public sealed class ResignTests
         var (second, way) = nodes.New("node-2");
         way.OnAcquire = async acquire =>
         {
-            // A cold process needs a moment before it stands in line.
+            // A cold process needs a moment before it joins the queue.
             await Task.Delay(TimeSpan.FromMilliseconds(200), world.Clock);
             return await acquire();
         };
         await second.StartAsync();
         await world.PassAsync(TimeSpan.FromMilliseconds(100));
         await first.ResignAsync();
-        await world.UntilAsync(() => first.IsLeader || second.IsLeader, TimeSpan.FromSeconds(1), "one of both leads");
+        await world.UntilAsync(() => first.IsLeader || second.IsLeader, TimeSpan.FromSeconds(1), "one of the two nodes leads");
         Assert.True(second.IsLeader);
     });
 
     [Fact]
-    public void Two_that_were_both_resigned_do_not_leave_the_seat_empty_for_a_lease() => SimulatedWorld.Run(async world =>
+    public void Two_resigned_nodes_do_not_leave_the_election_leaderless_for_a_lease_duration() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("node-1");
         var (second, _) = await nodes.StartAsync("node-2");
         await world.PassAsync(TimeSpan.FromSeconds(25));
         await first.ResignAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
+        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
         await second.ResignAsync();
-        await world.UntilAsync(() => first.IsLeader || second.IsLeader, TimeSpan.FromSeconds(4), "one of both leads again");
+        await world.UntilAsync(() => first.IsLeader || second.IsLeader, TimeSpan.FromSeconds(4), "one of the two nodes leads again");
     });
 
     [Fact]
-    public void A_resigned_leader_of_higher_priority_is_not_made_way_for_before_it_stands_again() => SimulatedWorld.Run(async world =>
+    public void A_resigned_leader_with_higher_priority_does_not_preempt_until_it_campaigns_again() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (better, _) = await nodes.LeaderAsync("node-1", o => o.Priority = 5);
@@ -126,26 +128,26 @@ public sealed class ResignTests
         var (other, _) = await nodes.StartAsync("node-2", o => o.Callbacks.NewLeader = leader => leaders.Add(leader.NodeId));
         await world.PassAsync(TimeSpan.FromSeconds(25));
         await better.ResignAsync();
-        await world.UntilAsync(() => other.IsLeader, TimeSpan.FromSeconds(1), "the other one leads");
+        await world.UntilAsync(() => other.IsLeader, TimeSpan.FromSeconds(1), "the other node leads");
         var term = other.Leadership!.Token;
         await world.PassAsync(Nodes.Lease - TimeSpan.FromMilliseconds(100));
         Assert.Equal(term, other.Leadership?.Token);
-        await world.UntilAsync(() => better.IsLeader, TimeSpan.FromMinutes(1), "the better one leads again");
+        await world.UntilAsync(() => better.IsLeader, TimeSpan.FromMinutes(1), "the higher-priority node leads again");
         Assert.Equal(["node-1", "node-2", "node-1"], leaders);
     });
 
     [Fact]
-    public void Who_is_alone_stands_again_at_once() => SimulatedWorld.Run(async world =>
+    public void A_single_node_campaigns_again_immediately_after_resigning() => SimulatedWorld.Run(async world =>
     {
         var (only, _) = await new Nodes(world).LeaderAsync("node-1");
         var term = only.Leadership!.Token;
         await only.ResignAsync();
-        await world.UntilAsync(() => only.IsLeader, TimeSpan.FromSeconds(1), "it leads again");
+        await world.UntilAsync(() => only.IsLeader, TimeSpan.FromSeconds(1), "the node leads again");
         Assert.True(only.Leadership!.Token > term);
     });
 
     [Fact]
-    public void A_strictly_higher_priority_is_handed_the_seat_after_the_drain_and_a_tie_is_not() => SimulatedWorld.Run(async world =>
+    public void A_higher_priority_preempts_the_leader_after_the_drain_but_an_equal_priority_does_not() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         LossReason? reason = null;
@@ -165,14 +167,14 @@ public sealed class ResignTests
         await world.PassAsync(TimeSpan.FromMinutes(2));
         Assert.True(first.IsLeader);
         var (better, _) = await nodes.StartAsync("node-9", o => o.Priority = 6);
-        await world.UntilAsync(() => better.IsLeader, TimeSpan.FromMinutes(1), "the better one leads");
+        await world.UntilAsync(() => better.IsLeader, TimeSpan.FromMinutes(1), "the higher-priority node leads");
         Assert.Equal((LossReason.Preempted, true), (reason, drained));
         await world.PassAsync(TimeSpan.FromMinutes(2));
-        Assert.True(better.IsLeader, "no flapping");
+        Assert.True(better.IsLeader, "leadership must not flap");
     });
 
     [Fact]
-    public void Stopping_resigns_and_leaves_the_members() => SimulatedWorld.Run(async world =>
+    public void Stopping_resigns_and_removes_the_node_from_the_member_list() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         LossReason? reason = null;
@@ -183,11 +185,11 @@ public sealed class ResignTests
         Assert.Equal(LossReason.Stopped, reason);
         Assert.Equal(Role.Stopped, first.Role);
         Assert.Equal(["node-2"], (await nodes.Store.ListAsync(Nodes.Election, default)).Select(m => m.Id.NodeId));
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMilliseconds(100), "the second leads");
+        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMilliseconds(100), "the second node leads");
     });
 
     [Fact]
-    public void The_next_campaign_waits_for_work_that_is_slow_to_end() => SimulatedWorld.Run(async world =>
+    public void The_next_campaign_waits_for_slow_work_of_the_previous_term_to_finish() => SimulatedWorld.Run(async world =>
     {
         var running = 0;
         var (leader, way) = await new Nodes(world).LeaderAsync("node-1", o => o.WhileLeading.Add(async held =>
@@ -202,8 +204,8 @@ public sealed class ResignTests
             way.OnRenew = null;
             return new ValueTask<RenewAnswer>(RenewAnswer.Lost);
         };
-        await world.UntilAsync(() => !leader.IsLeader, Nodes.Lease, "it loses the seat");
-        await world.UntilAsync(() => leader.IsLeader, Nodes.Lease * 3, "it leads again");
+        await world.UntilAsync(() => !leader.IsLeader, Nodes.Lease, "the node loses the lease");
+        await world.UntilAsync(() => leader.IsLeader, Nodes.Lease * 3, "the node leads again");
         Assert.Equal(1, running);
     });
 }

@@ -3,11 +3,11 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>An election in which nothing happens costs next to nothing: each timer that fires wakes threads.</summary>
+/// <summary>Verifies that an idle election fires few timers, because each timer that fires wakes threads.</summary>
 public sealed class RestTests
 {
     [Fact]
-    public void A_leader_and_a_follower_at_rest_are_woken_by_one_timer_a_second_and_by_what_they_have_to_say() => SimulatedWorld.Run(async world =>
+    public void Idle_nodes_fire_only_one_timer_per_second_plus_those_for_renewals_and_heartbeats() => SimulatedWorld.Run(async world =>
     {
         const int seconds = 60;
         var clock = new CountingClock(world.Clock);

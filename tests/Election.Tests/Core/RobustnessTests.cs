@@ -4,11 +4,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What a user's code does wrong, and what others do at the wrong time, must not break the election.</summary>
+/// <summary>Verifies that faulty application code and badly timed calls do not break the election.</summary>
 public sealed class RobustnessTests
 {
     [Fact]
-    public void Work_that_throws_before_its_first_await_does_not_have_the_seat_released_under_other_work() => SimulatedWorld.Run(async world =>
+    public void Work_that_throws_synchronously_does_not_cause_a_release_while_other_work_runs() => SimulatedWorld.Run(async world =>
     {
         var running = false;
         var (leader, way) = await new Nodes(world).LeaderAsync("node-1", o =>
@@ -32,7 +32,7 @@ public sealed class RobustnessTests
     });
 
     [Fact]
-    public void A_node_whose_address_is_not_known_yet_stands_later_and_one_that_leads_goes_on() => SimulatedWorld.Run(async world =>
+    public void A_failing_address_callback_delays_the_campaign_but_does_not_end_a_leadership() => SimulatedWorld.Run(async world =>
     {
         var broken = true;
         var (node, _) = new Nodes(world).New("node-1", o => o.Address = () =>
@@ -41,7 +41,7 @@ public sealed class RobustnessTests
         await world.PassAsync(Nodes.Lease);
         Assert.False(node.IsLeader);
         broken = false;
-        await world.UntilAsync(() => node.IsLeader, Nodes.Lease * 3, "it leads");
+        await world.UntilAsync(() => node.IsLeader, Nodes.Lease * 3, "the node leads");
         Assert.Equal("http://127.0.0.1:1", node.Leader!.Address);
         broken = true;
         await world.PassAsync(Nodes.Lease * 2);
@@ -50,7 +50,7 @@ public sealed class RobustnessTests
     });
 
     [Fact]
-    public void Waiting_for_old_work_is_no_standstill() => SimulatedWorld.Run(async world =>
+    public void Waiting_for_work_of_the_previous_term_does_not_count_as_a_stalled_loop() => SimulatedWorld.Run(async world =>
     {
         var (leader, way) = await new Nodes(world).LeaderAsync("node-1", o =>
         {
@@ -58,16 +58,16 @@ public sealed class RobustnessTests
             o.WhileLeading.Add(_ => world.PassAsync(TimeSpan.FromMinutes(2)));
         });
         way.OnRenew = (_, _) => new ValueTask<RenewAnswer>(RenewAnswer.Lost);
-        await world.UntilAsync(() => !leader.IsLeader, Nodes.Lease, "it loses the seat");
+        await world.UntilAsync(() => !leader.IsLeader, Nodes.Lease, "the node loses the lease");
         for (var second = 0; second < 90; second++)
         {
-            Assert.True(leader.LoopSilence < Nodes.Lease * 2, $"silent for {leader.LoopSilence}");
+            Assert.True(leader.LoopSilence < Nodes.Lease * 2, $"the loop has not run for {leader.LoopSilence}");
             await world.PassAsync(TimeSpan.FromSeconds(1));
         }
     });
 
     [Fact]
-    public async Task A_callback_that_blocks_does_not_hang_the_stop()
+    public async Task A_blocking_callback_does_not_hang_StopAsync()
     {
         await using var store = new InProcessStore(BootClock.Instance);
         using var free = new ManualResetEventSlim();
@@ -86,7 +86,7 @@ public sealed class RobustnessTests
     }
 
     [Fact]
-    public void A_store_that_ignores_its_token_does_not_hang_the_stop() => SimulatedWorld.Run(async world =>
+    public void A_store_that_ignores_cancellation_does_not_hang_StopAsync() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         await nodes.LeaderAsync("node-1");
@@ -96,18 +96,18 @@ public sealed class RobustnessTests
         await world.PassAsync(TimeSpan.FromSeconds(1));
         var before = world.Clock.Now;
         await waiter.StopAsync();
-        Assert.True(world.Clock.Now - before <= Nodes.Lease.Ticks, "within a lease");
+        Assert.True(world.Clock.Now - before <= Nodes.Lease.Ticks, "the stop must complete within one lease duration");
     });
 
     [Fact]
-    public void A_log_that_throws_ends_neither_heartbeats_nor_observing_nor_the_stop() => SimulatedWorld.Run(async world =>
+    public void A_throwing_logger_does_not_break_heartbeats_observation_or_stopping() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
         var way = new InterceptedStore(nodes.Store);
         var options = new ElectionOptions { NodeId = "node-2", LeaseDuration = Nodes.Lease };
         var node = new Candidate(Nodes.Election, way, options, new KeptLog(logging: _ => throw new IOException("No space left on device")), world.Clock, world.Threads, new Random(1));
-        way.Away = new StoreUnavailableException("away");
+        way.Away = new StoreUnavailableException("unavailable");
         await node.StartAsync();
         await world.PassAsync(Nodes.Lease);
         way.Away = null;
@@ -120,7 +120,7 @@ public sealed class RobustnessTests
     });
 
     [Fact]
-    public void Who_was_stopped_before_its_start_does_not_start() => SimulatedWorld.Run(async world =>
+    public void A_candidate_that_was_stopped_before_it_started_cannot_start() => SimulatedWorld.Run(async world =>
     {
         var (node, way) = new Nodes(world).New("node-1");
         await node.StopAsync();

@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What a node answers at one moment fits together, whatever others last said.</summary>
+/// <summary>Verifies that a node's snapshot is self-consistent, whatever the other members last reported.</summary>
 public sealed class SnapshotTests
 {
     [Fact]
-    public void One_member_leads_at_most_and_it_is_who_is_named_as_leader() => SimulatedWorld.Run(async world =>
+    public void At_most_one_member_has_the_leader_role_and_it_is_the_reported_leader() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (dying, way) = await nodes.LeaderAsync("node-1");
@@ -17,7 +17,7 @@ public sealed class SnapshotTests
         await follower.StartAsync();
         await watcher.StartAsync();
         await world.PassAsync(Nodes.Lease * 2);
-        way.Away = new StoreUnavailableException("cut off: it can tell nobody that it leads no more");
+        way.Away = new StoreUnavailableException("cut off: the node cannot report that it stepped down");
         var led = false;
         for (var left = Nodes.Lease * 4; left > TimeSpan.Zero; left -= TimeSpan.FromMilliseconds(10))
         {
@@ -27,11 +27,11 @@ public sealed class SnapshotTests
             await world.PassAsync(TimeSpan.FromMilliseconds(10));
         }
 
-        Assert.True(led, "the follower led, and the old leader had last said that it does");
+        Assert.True(led, "the follower must have led while the old leader was still listed as leader");
     });
 
     [Fact]
-    public void A_seat_that_was_granted_and_not_yet_begun_is_neither_a_leader_to_follow_nor_a_term() => SimulatedWorld.Run(async world =>
+    public void A_lease_whose_grant_is_still_in_flight_shows_neither_a_leader_nor_a_term() => SimulatedWorld.Run(async world =>
     {
         var (node, way) = new Nodes(world).New("node-1");
         way.OnAcquire = async acquire =>
@@ -45,12 +45,12 @@ public sealed class SnapshotTests
         Assert.Equal(1, node.Snapshot().Transitions);
         IsNobodysFollower(node);
         Assert.Equal(0, node.Snapshot().Term);
-        await world.UntilAsync(() => node.IsLeader, TimeSpan.FromSeconds(1), "it leads");
+        await world.UntilAsync(() => node.IsLeader, TimeSpan.FromSeconds(1), "the node leads");
         Assert.Equal(node.Leadership!.Token, node.Snapshot().Term);
     });
 
     [Fact]
-    public void A_leader_whose_trust_has_ended_and_who_was_not_told_yet_does_not_follow_itself() => SimulatedWorld.Run(async world =>
+    public void A_leader_whose_trust_ended_before_the_deadline_fired_does_not_follow_itself() => SimulatedWorld.Run(async world =>
     {
         var way = new InterceptedStore(new Nodes(world).Store);
         var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = Nodes.Lease };
@@ -83,12 +83,12 @@ public sealed class SnapshotTests
         Assert.All(seen.Members.Where(m => m.Role == Role.Leader), one => Assert.Equal(seen.Leader!.Term, one.Term));
     }
 
-    /// <summary>The moment before the deadline thread runs, held.</summary>
+    /// <summary>Never fires deadlines, which holds a node in the moment just before the deadline thread runs.</summary>
     private sealed class NobodyWatches(ElectionThreads threads) : ElectionThreads
     {
         public override void WatchDeadline(IDeadline deadline, TimeSpan slice)
         {
-            // It is late.
+            // Simulates a deadline thread that is late.
         }
 
         public override void Cancel(CancellationTokenSource source) => threads.Cancel(source);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What this process traces: for other tests, too, which run at the same time.</summary>
+/// <summary>Listens to the spans of this process, including those of other tests that run concurrently.</summary>
 internal static class Spans
 {
     public static ActivityListener Listen(Action<Activity> ended, params string[] sources)

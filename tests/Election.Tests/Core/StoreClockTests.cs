@@ -4,7 +4,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>A store whose <see cref="TimeProvider"/> is not the candidate's.</summary>
+/// <summary>Tests a store whose <see cref="TimeProvider"/> differs from the candidate's.</summary>
 public sealed class StoreClockTests
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
@@ -12,7 +12,7 @@ public sealed class StoreClockTests
     [Theory]
     [InlineData(-1)]
     [InlineData(1)]
-    public async Task Leader_and_follower_count_the_configured_lease_on_their_own_clock(int hours)
+    public async Task Leader_and_follower_measure_the_lease_duration_on_their_own_clock(int hours)
     {
         await using var store = new InProcessStore(new OtherClock { Shift = TimeSpan.FromHours(hours) });
         await using var leader = await StartAsync(store, "a");
@@ -41,13 +41,13 @@ public sealed class StoreClockTests
     [Theory]
     [InlineData(-1)]
     [InlineData(1)]
-    public async Task A_wrapped_store_with_another_clock_is_refused_with_advice(int hours)
+    public async Task A_wrapped_store_with_a_different_clock_is_rejected_and_the_fix_is_logged(int hours)
     {
         await using var store = new InterceptedStore(new InProcessStore(new OtherClock { Shift = TimeSpan.FromHours(hours) }));
         var log = new KeptLog();
         await using var node = new Candidate("shop", store, new ElectionOptions { LeaseDuration = s_lease }, log);
         await node.StartAsync();
-        await Wait.UntilAsync(() => string.Concat(log.Lines).Contains("Create the store with BootClock.Instance", StringComparison.Ordinal), "the advice");
+        await Wait.UntilAsync(() => string.Concat(log.Lines).Contains("Create the store with BootClock.Instance", StringComparison.Ordinal), "the fix is logged");
         Assert.False(node.IsLeader);
     }
 

@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace AspireElection.Tests;
 
-/// <summary>The public types and members of some assemblies, one line each.</summary>
+/// <summary>Lists the public types and members of assemblies, one per line.</summary>
 internal static class Surface
 {
     public static string[] Of(IEnumerable<Assembly> assemblies) =>
@@ -34,7 +34,7 @@ internal static class Surface
         ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GetGenericArguments().Select(Name))}>"
         : type is { IsNested: true, IsGenericParameter: false } ? $"{Name(type.DeclaringType!)}.{type.Name}" : type.Name;
 
-    /// <summary>What the compiler adds to a record says nothing.</summary>
+    /// <summary>Detects records, whose compiler-generated members are omitted from the list.</summary>
     private static bool IsRecord(Type type) =>
         type.GetMethod("PrintMembers", BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.DeclaredOnly) is not null;
 }

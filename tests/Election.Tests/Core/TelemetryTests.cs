@@ -6,12 +6,12 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>What is reported of a leadership from campaign to end.</summary>
+/// <summary>Tests the spans and metrics of a leadership, from the campaign to the end of the term.</summary>
 [Collection(ProcessWideListeners.Name)]
 public sealed class TelemetryTests
 {
     [Fact]
-    public void Durations_are_told_apart_from_a_millisecond_on()
+    public void Duration_histogram_buckets_start_at_one_millisecond()
     {
         var boundaries = new Dictionary<string, double>();
         using var meters = new MeterListener
@@ -28,9 +28,11 @@ public sealed class TelemetryTests
         Assert.All(boundaries.Values, first => Assert.Equal(0.001, first));
     }
 
-    /// <summary>A span of the starter's would be the parent of all that the loops do for days.</summary>
+    /// <summary>
+    /// Otherwise the caller's span would be the parent of everything that the background loops do for days.
+    /// </summary>
     [Fact]
-    public async Task What_goes_on_for_long_is_in_no_span_of_its_starter()
+    public async Task A_detached_task_does_not_inherit_the_span_of_its_caller()
     {
         using var activities = Spans.Listen(_ => { }, "starter");
         using var source = new ActivitySource("starter");
@@ -50,7 +52,7 @@ public sealed class TelemetryTests
     [Fact]
     public void A_leadership_reports_its_spans_and_measurements() => SimulatedWorld.Run(async world =>
     {
-        // Other tests run at the same time in other elections of this process: only this node's own counts.
+        // Other tests run elections concurrently in this process, so only this node's telemetry is considered.
         const string node = "telemetry-node";
         var measured = new ConcurrentDictionary<string, string>();
         var all = new ConcurrentBag<Activity>();
@@ -81,7 +83,7 @@ public sealed class TelemetryTests
     });
 
     [Fact]
-    public void A_failover_is_one_trace_from_the_hand_over_to_the_first_job() => SimulatedWorld.Run(async world =>
+    public void A_handover_is_a_single_trace_from_the_resignation_to_the_first_job() => SimulatedWorld.Run(async world =>
     {
         var all = new ConcurrentBag<Activity>();
         using var activities = Spans.Listen(all.Add, ElectionTelemetry.Name);
@@ -90,7 +92,7 @@ public sealed class TelemetryTests
         var (second, _) = await nodes.StartAsync("trace-2");
         await world.PassAsync(TimeSpan.FromSeconds(1));
         await first.ResignAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
+        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
         await world.PassAsync(TimeSpan.FromSeconds(1));
         foreach (var job in new[] { "first", "second" })
             second.Telemetry.StartJob(job, second.Leadership!.Token)!.Dispose();
@@ -103,9 +105,9 @@ public sealed class TelemetryTests
         Assert.All(spans.Where(s => s.TraceId == trace), s => Assert.Equal(default, s.ParentSpanId));
     });
 
-    /// <summary>Whoever sums up the nodes has to get what is true of the election.</summary>
+    /// <summary>Summing a metric over all nodes must yield the correct value for the election.</summary>
     [Fact]
-    public void The_term_is_told_by_the_leader_alone_and_the_time_led_grows_by_a_second_a_second() => SimulatedWorld.Run(async world =>
+    public void Only_the_leader_reports_the_term_and_the_summed_time_as_leader_matches_elapsed_time() => SimulatedWorld.Run(async world =>
     {
         var measured = new ConcurrentDictionary<string, double>();
         using var meters = Metrics.Listen((name, value, tags) =>
@@ -118,7 +120,7 @@ public sealed class TelemetryTests
         var (second, _) = await nodes.StartAsync("sum-2");
         await world.PassAsync(TimeSpan.FromSeconds(30));
         await first.ResignAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second leads");
+        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
         await world.PassAsync(TimeSpan.FromSeconds(30));
 
         measured.Clear();
@@ -129,7 +131,7 @@ public sealed class TelemetryTests
     });
 
     [Fact]
-    public void A_refused_write_names_the_store_of_its_election_and_where_it_went() => SimulatedWorld.Run(async world =>
+    public void A_rejected_stale_write_is_tagged_with_the_election_store_and_the_sink() => SimulatedWorld.Run(async world =>
     {
         const string node = "telemetry-of-refusals";
         var told = new List<string>();
@@ -147,7 +149,7 @@ public sealed class TelemetryTests
     });
 
     [Fact]
-    public void Elections_that_are_not_told_apart_share_one_series_in_each_store() => SimulatedWorld.Run(async world =>
+    public void Elections_without_election_attributes_share_one_series_per_store() => SimulatedWorld.Run(async world =>
     {
         const string node = "telemetry-of-many";
         var measured = new Dictionary<string, List<double>>();

@@ -9,19 +9,19 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>How each term began, as its leader wrote it down.</summary>
+/// <summary>Tests the history entry in which each leader records how its term started.</summary>
 public sealed class TransitionTests
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void A_leader_that_resigns_says_so_and_the_next_one_measures_the_hand_over() => SimulatedWorld.Run(async world =>
+    public void A_resignation_is_recorded_and_the_next_leader_measures_the_handover() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (first, second) = (New(world, nodes, "node-1", drain: TimeSpan.FromMilliseconds(300)), New(world, nodes, "node-2"));
         var before = await LeadAndFollowAsync(world, first.Candidate, second.Candidate);
         await first.Candidate.ResignAsync();
-        await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second leads");
+        await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second node leads");
         await world.PassAsync(Soon);
 
         var (began, passed) = await TwoAsync(nodes);
@@ -36,7 +36,7 @@ public sealed class TransitionTests
     [Theory]
     [InlineData("stopped")]
     [InlineData("preempted")]
-    public void The_reason_is_the_one_that_the_leader_before_has_left(string reason) => SimulatedWorld.Run(async world =>
+    public void The_transition_has_the_reason_that_the_previous_leader_recorded(string reason) => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (first, second) = (New(world, nodes, "node-1"), New(world, nodes, "node-2"));
@@ -45,7 +45,7 @@ public sealed class TransitionTests
             await first.Candidate.StopAsync();
         else
             second.Candidate.Priority = 7;
-        await world.UntilAsync(() => second.Candidate.IsLeader, TimeSpan.FromMinutes(1), "the second leads");
+        await world.UntilAsync(() => second.Candidate.IsLeader, TimeSpan.FromMinutes(1), "the second node leads");
         await world.PassAsync(Soon);
 
         var (_, passed) = await TwoAsync(nodes);
@@ -55,10 +55,10 @@ public sealed class TransitionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_leader_that_fell_silent_is_told_with_its_silence_and_the_gap_after_it(bool isHeardLate) => SimulatedWorld.Run(async world =>
+    public void A_failover_records_how_long_the_leader_was_unresponsive_and_the_leaderless_time(bool isHeardLate) => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
-        // What an earlier leader has left says nothing of this one.
+        // The handover note of an earlier leader must not be attributed to the unresponsive one.
         var earlier = New(world, nodes, "node-0");
         await earlier.Candidate.UntilLeadingAsync();
         await earlier.Candidate.StopAsync();
@@ -67,19 +67,19 @@ public sealed class TransitionTests
         {
             var late = (Nodes.Lease / 5).ToTicksOf(world.Clock);
             second.Way.OnObserve = seen => seen.Where(s => s.Leader is not null).Select(s => s with { EndsAt = s.EndsAt + late });
-            // As on Redis, whose grants say nothing of a term that ran out.
+            // Simulates Redis, whose grants carry no information about a term that expired.
             second.Way.OnAcquire = async acquire => await acquire() with { GivenBack = null };
         }
 
         await LeadAndFollowAsync(world, first.Candidate, second.Candidate);
-        first.Way.Away = new StoreUnavailableException("away");
-        await world.UntilAsync(() => second.Candidate.IsLeader, Nodes.Lease * 2, "the second leads");
+        first.Way.Away = new StoreUnavailableException("unavailable");
+        await world.UntilAsync(() => second.Candidate.IsLeader, Nodes.Lease * 2, "the second node leads");
         await world.PassAsync(Soon);
 
         var passed = (await ReadAsync(nodes))[^1];
         Assert.Equal(("expired", "node-1"), (passed.Reason, passed.PreviousNode));
         Assert.Equal(["silence", "grant", "first job"], passed.Steps.Select(s => s.Name));
-        // It was cut off, and may have worked until the end of its trust.
+        // The old leader was cut off and may have worked until its trust window ended.
         Assert.Equal(Nodes.Trust.TotalMilliseconds, passed.Steps[0].Ms, 1.0);
         Assert.InRange(passed.LeaderlessMs!.Value, 1000, 1100);
         Assert.True(passed.IsAtLeast);
@@ -104,19 +104,19 @@ public sealed class TransitionTests
     }
 
     [Fact]
-    public void A_failover_that_nobody_planned_is_one_warning_of_the_successor_and_another_none() => SimulatedWorld.Run(async world =>
+    public void The_successor_logs_one_warning_for_a_failover_and_none_for_a_handover() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         using var log = new KeptLog(LogLevel.Warning);
         var (first, second) = (New(world, nodes, "node-1", log: log), New(world, nodes, "node-2", log: log));
         await LeadAndFollowAsync(world, first.Candidate, second.Candidate);
         await first.Candidate.ResignAsync();
-        await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second leads");
+        await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second node leads");
         await world.PassAsync(Nodes.Lease * 2);
         Assert.Empty(log.Lines);
 
-        second.Way.Away = new StoreUnavailableException("away");
-        await world.UntilAsync(() => first.Candidate.IsLeader, Nodes.Lease * 2, "the first leads again");
+        second.Way.Away = new StoreUnavailableException("unavailable");
+        await world.UntilAsync(() => first.Candidate.IsLeader, Nodes.Lease * 2, "the first node leads again");
         await world.PassAsync(Soon);
         Assert.Matches(
             $@"^node-2 fell silent; node-1 leads election 'jobs' now, with term {first.Candidate.Leadership!.Token}\. Nobody led for 1\.[0-9]+ to 1[0-9]\.[0-9]+ s$",
@@ -126,13 +126,14 @@ public sealed class TransitionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_store_that_stood_still_leaves_the_whole_gap_from_the_end_of_trust_on(bool leaderTells) => SimulatedWorld.Run(async world =>
+    public void After_a_store_freeze_the_leaderless_time_is_measured_from_the_end_of_trust(bool leaderTells) => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (first, second) = (New(world, nodes, "node-1"), New(world, nodes, "node-2"));
-        var away = new StoreUnavailableException("away");
+        var away = new StoreUnavailableException("unavailable");
         var standsStill = false;
-        // What was asked of the store is done when it goes on, and nobody waits for that any more: a term in which nobody ever led.
+        // A frozen store applies pending requests when it resumes, after the caller has stopped waiting. That creates a
+        // term in which no node ever led.
         second.Way.OnAcquire = async acquire =>
         {
             var grant = await acquire();
@@ -145,7 +146,7 @@ public sealed class TransitionTests
         standsStill = false;
         if (leaderTells)
             first.Way.Away = null;
-        await world.UntilAsync(() => second.Candidate.IsLeader || first.Candidate.IsLeader, Nodes.Lease * 2, "somebody leads");
+        await world.UntilAsync(() => second.Candidate.IsLeader || first.Candidate.IsLeader, Nodes.Lease * 2, "a node leads");
         await world.PassAsync(Soon);
 
         var passed = (await ReadAsync(nodes))[^1];
@@ -155,7 +156,7 @@ public sealed class TransitionTests
     });
 
     [Fact]
-    public void Who_has_seen_nobody_lead_reads_what_the_last_one_has_left() => SimulatedWorld.Run(async world =>
+    public void A_node_that_never_saw_a_leader_reads_the_handover_note_of_the_previous_one() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var first = New(world, nodes, "node-1");
@@ -173,13 +174,13 @@ public sealed class TransitionTests
     });
 
     [Fact]
-    public void Of_a_leader_that_was_killed_before_anybody_saw_it_the_log_tells_and_its_gap_is_not_known() => SimulatedWorld.Run(async world =>
+    public void A_crashed_leader_that_no_node_observed_is_taken_from_the_history_with_an_unknown_gap() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var first = New(world, nodes, "node-1");
         var before = await first.Candidate.UntilLeadingAsync();
         await world.PassAsync(Soon);
-        first.Way.Away = new StoreUnavailableException("away");
+        first.Way.Away = new StoreUnavailableException("unavailable");
         await world.PassAsync(Nodes.Lease * 3);
         var second = New(world, nodes, "node-2");
         await second.Candidate.UntilLeadingAsync();
@@ -190,7 +191,7 @@ public sealed class TransitionTests
     });
 
     [Fact]
-    public void No_drain_and_no_release_waits_for_a_ledger_that_hangs() => SimulatedWorld.Run(async world =>
+    public void A_hanging_ledger_delays_neither_the_drain_nor_the_release() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var (first, second) = (New(world, nodes, "node-1", hangs: true), New(world, nodes, "node-2"));
@@ -200,23 +201,24 @@ public sealed class TransitionTests
         Assert.True(held.IsTrusted);
         var signal = world.Clock.Now;
         await first.Candidate.ResignAsync();
-        await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second leads");
+        await world.UntilAsync(() => second.Candidate.IsLeader, Soon, "the second node leads");
         Assert.InRange(TimeSpan.FromTicks(world.Clock.Now - signal), TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
         await world.PassAsync(Soon);
-        // Its own beginning could not be written, nor its hand-over note; the seat was seen to be given back.
+        // The first leader could write neither its transition nor its handover note, but its successor observed the
+        // release of the lease.
         var passed = Assert.Single(await ReadAsync(nodes));
         Assert.Equal(("released", held.Token, "node-1"), (passed.Reason, passed.PreviousTerm, passed.PreviousNode));
     });
 
     [Fact]
-    public void A_store_that_is_away_for_a_moment_costs_no_history() => SimulatedWorld.Run(async world =>
+    public void A_brief_store_outage_loses_no_history() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var first = New(world, nodes, "node-1");
         first.Way.OnAcquire = async acquire =>
         {
             var grant = await acquire();
-            first.Way.Away = new StoreUnavailableException("away");
+            first.Way.Away = new StoreUnavailableException("unavailable");
             return grant;
         };
         await first.Candidate.UntilLeadingAsync();
@@ -228,14 +230,14 @@ public sealed class TransitionTests
     });
 
     [Fact]
-    public void The_log_is_bounded_and_shows_each_term_once() => SimulatedWorld.Run(async world =>
+    public void The_history_is_bounded_and_lists_each_term_once() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var node = New(world, nodes, "node-1");
         await node.Candidate.StartAsync();
         for (var term = 0; term < Transition.Kept; term++)
         {
-            await world.UntilAsync(() => node.Candidate.IsLeader, TimeSpan.FromMinutes(1), "it leads");
+            await world.UntilAsync(() => node.Candidate.IsLeader, TimeSpan.FromMinutes(1), "the node leads");
             await world.PassAsync(TimeSpan.FromMilliseconds(10));
             await node.Candidate.ResignAsync();
         }
@@ -264,7 +266,7 @@ public sealed class TransitionTests
 
     private static Task<IReadOnlyList<Transition>> ReadAsync(Nodes nodes) => Transition.ReadAllAsync(nodes.Store, Nodes.Election, default);
 
-    /// <summary>A node as the host makes it, with a job that is due at once.</summary>
+    /// <summary>Creates a node that is wired as the host would wire it, with a job that is due immediately.</summary>
     private static (Candidate Candidate, InterceptedStore Way) New(
         SimulatedWorld world, Nodes nodes, string nodeId, TimeSpan drain = default, bool hangs = false, ILogger? log = null)
     {
@@ -282,7 +284,7 @@ public sealed class TransitionTests
         return (candidate, way);
     }
 
-    /// <summary>Answers nothing, whatever its token says.</summary>
+    /// <summary>A ledger whose calls never complete, even when they are canceled.</summary>
     private sealed class HangingLedger : ILedger
     {
         public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>

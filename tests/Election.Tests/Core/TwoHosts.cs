@@ -4,13 +4,15 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>Two hosts of a user's, each with a node of one election.</summary>
+/// <summary>Runs two application hosts, each with one node of the same election.</summary>
 internal static class TwoHosts
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
 
-    /// <summary>The first one leads; once it stops, the second, under a higher token.</summary>
-    /// <param name="use">What the user writes: where the election lives.</param>
+    /// <summary>
+    /// Asserts that the first host leads and that, once it stops, the second leads with a higher fencing token.
+    /// </summary>
+    /// <param name="use">Selects the store of the election, as an application would.</param>
     public static async Task FollowEachOtherAsync(Action<ElectionBuilder> use)
     {
         using var first = Build("node-1", use);

@@ -3,13 +3,13 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>Thousands of waits on one timer: each ends at its own time, or when it is told to.</summary>
+/// <summary>Tests many waits that share one timer: each completes at its due time or when it is signaled.</summary>
 public sealed class WakeTests
 {
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void Each_of_a_thousand_waits_ends_at_its_time_and_those_that_are_woken_at_once() => SimulatedWorld.Run(async world =>
+    public void Each_of_a_thousand_waits_completes_at_its_due_time_or_immediately_when_signaled() => SimulatedWorld.Run(async world =>
     {
         var random = new Random(7);
         var waits = Enumerable.Range(0, 1000).Select(_ => (Wake: new Wake(world.Clock, Slice), Due: world.Clock.Now + random.Next(1, 50_000) * TimeSpan.TicksPerMillisecond)).ToList();
@@ -30,13 +30,13 @@ public sealed class WakeTests
     });
 
     [Fact]
-    public void A_wait_ends_within_a_slice_of_its_time_although_the_timers_stood_still() => SimulatedWorld.Run(async world =>
+    public void A_wait_that_came_due_during_a_suspend_completes_within_one_slice_of_the_resume() => SimulatedWorld.Run(async world =>
     {
         var wake = new Wake(world.Clock, Slice);
         var due = world.Clock.Now + TimeSpan.FromSeconds(60).Ticks;
         var waiting = EndAsync();
         await world.PassAsync(TimeSpan.FromSeconds(1.5));
-        // A suspend: the clock goes on, the timers do not.
+        // Simulates a suspend, during which the clock advances but the timers do not.
         world.Clock.Skip(TimeSpan.FromSeconds(120));
         var woke = world.Clock.Now;
         Assert.False(await waiting);
@@ -46,9 +46,10 @@ public sealed class WakeTests
     });
 
     [Fact]
-    public void Of_many_waits_up_to_128_within_their_slack_end_with_the_first_and_none_before_it() => SimulatedWorld.Run(async world =>
+    public void Up_to_128_waits_within_their_slack_complete_together_at_the_earliest_due_time() => SimulatedWorld.Run(async world =>
     {
-        // The look at the clock after four slices is within the slack of the first.
+        // The periodic clock check after four slices falls within the slack of the first wait, and must not complete it
+        // early.
         var (first, slack) = (world.Clock.Now + (Slice * 4.2).Ticks, (Slice / 2).Ticks);
         var dues = Enumerable.Range(0, 1024).Select(i => first + i * TimeSpan.TicksPerMillisecond).ToList();
         var ends = await Task.WhenAll(dues.Select(EndAsync));
@@ -62,7 +63,7 @@ public sealed class WakeTests
     });
 
     [Fact]
-    public void A_wait_that_is_shorter_than_its_slack_keeps_most_of_its_length() => SimulatedWorld.Run(async world =>
+    public void A_wait_shorter_than_its_slack_lasts_at_least_three_quarters_of_its_duration() => SimulatedWorld.Run(async world =>
     {
         var began = world.Clock.Now;
         await Task.WhenAll(Enumerable.Range(1, 200).Select(async i =>
@@ -74,7 +75,7 @@ public sealed class WakeTests
     });
 
     [Fact]
-    public void A_wake_that_was_set_ends_the_next_wait_once() => SimulatedWorld.Run(async world =>
+    public void A_signal_set_in_advance_completes_only_the_next_wait() => SimulatedWorld.Run(async world =>
     {
         var wake = new Wake(world.Clock, Slice);
         wake.Set();
@@ -85,7 +86,7 @@ public sealed class WakeTests
     });
 
     [Fact]
-    public void The_wall_clock_is_watched_for_everybody_at_once_and_told_once() => SimulatedWorld.Run(async world =>
+    public void A_wall_clock_jump_is_reported_once_and_only_to_registered_watchers() => SimulatedWorld.Run(async world =>
     {
         var watcher = new Watcher();
         var clocks = Ticker.Of(world.Clock).Clocks;
@@ -103,7 +104,7 @@ public sealed class WakeTests
     });
 
     [Fact]
-    public async Task A_short_wait_of_the_process_ends_although_a_long_one_has_begun_before()
+    public async Task On_the_real_clock_a_short_wait_completes_while_an_earlier_long_wait_is_pending()
     {
         var clock = BootClock.Instance;
         var (longWait, shortWait) = (new Wake(clock, Slice), new Wake(clock, Slice));

@@ -5,7 +5,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Hosting;
 
-/// <summary>Runs the same services under the generic host and under an election, and compares what they observe.</summary>
+/// <summary>
+/// Runs the same services under the generic host and under an election, and compares what they observe.
+/// </summary>
 public sealed class HostParityTests
 {
     private static readonly Dictionary<string, (Action<Registrar> Add, string[] ReadyAfter)> Scenarios = new()
@@ -54,7 +56,7 @@ public sealed class HostParityTests
             await Task.WhenAny(host.StopAsync());
         }
 
-        // ExecuteAsync begins concurrently with the calls that follow StartAsync.
+        // ExecuteAsync starts concurrently with the calls that follow StartAsync.
         return [.. journal.Lines.Where(line => line != "executing")];
     }
 
@@ -157,7 +159,7 @@ public sealed class HostParityTests
 
         private Task NoteAsync(string moment)
         {
-            journal.Write($"{moment}: cancelled are start {_start.IsCancellationRequested}, stopping {_stopping.IsCancellationRequested}, stop {_stop.IsCancellationRequested}");
+            journal.Write($"{moment}: canceled tokens: start {_start.IsCancellationRequested}, stopping {_stopping.IsCancellationRequested}, stop {_stop.IsCancellationRequested}");
             return Task.CompletedTask;
         }
     }

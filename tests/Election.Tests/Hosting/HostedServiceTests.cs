@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Hosting;
 
-/// <summary>What an election adds to the generic host: terms, restarts and the drain limit.</summary>
+/// <summary>Tests what an election adds to the generic host: terms, restarts and the drain limit.</summary>
 public sealed class HostedServiceTests : IAsyncDisposable
 {
     private readonly InProcessStore _store = new();
@@ -64,7 +64,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Work_is_cancelled_after_a_lost_lease_even_if_StopAsync_never_reaches_the_base_class()
+    public async Task Work_is_canceled_after_a_lost_lease_even_if_StopAsync_never_reaches_the_base_class()
     {
         await using var test = new TestElection();
         await using var replica = await new Replica("one", test, election => election.AddHostedService(_ => new FlushesFirst(_journal))).StartAsync();

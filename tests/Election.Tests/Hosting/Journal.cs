@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace AspireElection.Tests.Hosting;
 
-/// <summary>What services and jobs did, in order.</summary>
+/// <summary>Records the actions of services and jobs in order.</summary>
 internal sealed class Journal
 {
     private readonly ConcurrentQueue<string> _lines = new();

@@ -14,7 +14,9 @@ internal sealed class Replica : IAsyncDisposable
 
     private readonly KeptLog _log = new(LogLevel.Information);
 
-    /// <summary>The default lease duration is so long that nothing a test waits for can depend on a lease.</summary>
+    /// <summary>
+    /// Creates the host. Its default lease duration is so long that no test can pass by waiting for a lease to expire.
+    /// </summary>
     public Replica(string nodeId, IElectionStore store, Action<ElectionBuilder> add, Action<ElectionOptions>? configure = null, string election = Election)
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(null);

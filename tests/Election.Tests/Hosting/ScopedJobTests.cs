@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Hosting;
 
-/// <summary>Which jobs are re-created for each run.</summary>
+/// <summary>Tests which jobs are re-created for each run.</summary>
 public sealed class ScopedJobTests
 {
     private interface ISender;
@@ -22,10 +22,10 @@ public sealed class ScopedJobTests
     public Task A_job_with_a_scoped_service_among_several_of_one_type_is_recreated() => AssertAsync<IEnumerable<Handler>>(isRecreated: true);
 
     [Fact]
-    public Task A_job_with_the_service_provider_stays_one_object() => AssertAsync<IServiceProvider>(isRecreated: false);
+    public Task A_job_with_the_service_provider_is_created_only_once() => AssertAsync<IServiceProvider>(isRecreated: false);
 
     [Fact]
-    public Task A_job_with_a_typed_HTTP_client_stays_one_object() => AssertAsync<Client>(isRecreated: false);
+    public Task A_job_with_a_typed_HTTP_client_is_created_only_once() => AssertAsync<Client>(isRecreated: false);
 
     [Fact]
     public async Task A_recreated_job_follows_a_changed_schedule_without_a_run_in_between()

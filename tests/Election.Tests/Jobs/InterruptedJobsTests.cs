@@ -4,7 +4,9 @@ using static AspireElection.Tests.Jobs.JobNodes;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Runs whose leader goes away in the middle, and results that cannot be written at once.</summary>
+/// <summary>
+/// Tests runs that are interrupted by the loss of their leader, and results that cannot be written immediately.
+/// </summary>
 public sealed class InterruptedJobsTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -12,7 +14,7 @@ public sealed class InterruptedJobsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_interrupted_run_is_made_up_for_by_the_next_leader_at_once(bool killed) => SimulatedWorld.Run(async world =>
+    public void The_next_leader_immediately_repeats_an_interrupted_run(bool killed) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var job = Every("job", 3600, nodes.Lasting(TimeSpan.FromMinutes(1)));
@@ -25,7 +27,7 @@ public sealed class InterruptedJobsTests
             way.Away = new StoreUnavailableException("killed");
         else
             _ = first.StopAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMinutes(1), "the second leads");
+        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMinutes(1), "the second node leads");
         var leads = world.Clock.Now;
         await world.PassAsync(TimeSpan.FromSeconds(1));
         Assert.Equal(2, nodes.Begins.Count);
@@ -37,11 +39,14 @@ public sealed class InterruptedJobsTests
         Assert.Equal(2, nodes.Begins.Count);
     }, Hour);
 
-    /// <summary>What a worker of the first release writes of a run: it knows neither interrupted runs nor their log, and leaves them out.</summary>
+    /// <summary>
+    /// Uses the job state of a worker of the first release, which has no fields for interrupted runs and no run
+    /// history.
+    /// </summary>
     [Theory]
     [InlineData("running", 0)]
     [InlineData("waiting", 3600 - 600)]
-    public void A_run_of_an_old_worker_is_made_up_for_where_it_was_killed_in_it(string left, int waits) => SimulatedWorld.Run(async world =>
+    public void A_run_of_an_old_worker_is_repeated_only_if_the_worker_was_killed_during_it(string left, int waits) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var (old, _) = await nodes.Nodes.LeaderAsync("old");
@@ -58,7 +63,7 @@ public sealed class InterruptedJobsTests
         DateTimeOffset? begun = null;
         var node = nodes.New("new", Every("job", 3600, () => begun = world.Clock.GetUtcNow()));
         var led = (await node.UntilLeadingAsync()).Since;
-        await world.UntilAsync(() => begun is not null, Hour, "it runs", step: TimeSpan.FromSeconds(1));
+        await world.UntilAsync(() => begun is not null, Hour, "the job runs", step: TimeSpan.FromSeconds(1));
         Assert.InRange((begun!.Value - led).TotalSeconds, waits - 1, waits + 1);
         await world.PassAsync(TimeSpan.FromSeconds(1));
         var state = await nodes.StateAsync();
@@ -82,7 +87,7 @@ public sealed class InterruptedJobsTests
     }, Hour * 2);
 
     [Fact]
-    public void After_three_interrupted_runs_it_waits_as_if_it_had_failed() => SimulatedWorld.Run(async world =>
+    public void After_three_interrupted_runs_a_job_backs_off_as_if_it_had_failed() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var job = Every("job", 3600, nodes.Lasting(Hour));
@@ -100,11 +105,11 @@ public sealed class InterruptedJobsTests
     }, Hour);
 
     [Fact]
-    public void A_result_is_written_once_the_store_is_back() => SimulatedWorld.Run(async world =>
+    public void A_result_is_written_when_the_store_becomes_available_again() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         InterceptedStore? way = null;
-        var (node, own) = nodes.NewWithWay("node-1", world.Clock, Once("job", _ => way!.Away = new StoreUnavailableException("away")));
+        var (node, own) = nodes.NewWithWay("node-1", world.Clock, Once("job", _ => way!.Away = new StoreUnavailableException("unavailable")));
         way = own;
         await node.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromSeconds(2));
@@ -116,14 +121,14 @@ public sealed class InterruptedJobsTests
     });
 
     [Fact]
-    public void A_job_with_a_short_period_goes_on_while_the_store_is_away_and_loses_no_run() => SimulatedWorld.Run(async world =>
+    public void A_frequent_job_keeps_running_during_a_store_outage_and_every_run_is_counted() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var runs = 0;
         var (node, way) = nodes.NewWithWay("node-1", world.Clock, Every("job", 1, () => runs++));
         await node.UntilLeadingAsync();
         await world.PassAsync(TimeSpan.FromSeconds(3.5));
-        way.Away = new StoreUnavailableException("away");
+        way.Away = new StoreUnavailableException("unavailable");
         await world.PassAsync(TimeSpan.FromSeconds(4));
         way.Away = null;
         await world.PassAsync(TimeSpan.FromSeconds(2));

@@ -4,12 +4,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Candidates with jobs, in one simulated world.</summary>
+/// <summary>Creates candidates with jobs in one simulated world.</summary>
 internal sealed class JobNodes(SimulatedWorld world)
 {
     public Nodes Nodes { get; } = new(world);
 
-    /// <summary>When runs began, in seconds of the world.</summary>
+    /// <summary>The start time of each run, in simulated seconds.</summary>
     public List<double> Begins { get; } = [];
 
     public Candidate New(string nodeId, params ILeaderJob[] jobs) => NewWithWay(nodeId, world.Clock, jobs).Candidate;
@@ -21,9 +21,10 @@ internal sealed class JobNodes(SimulatedWorld world)
         return node;
     }
 
-    /// <param name="nodeId">The node.</param>
-    /// <param name="clock">That of its jobs.</param>
-    /// <param name="jobs">Its jobs.</param>
+    /// <summary>Creates a candidate and returns it with the interceptor of its store calls.</summary>
+    /// <param name="nodeId">The ID of the node.</param>
+    /// <param name="clock">The clock that schedules the jobs.</param>
+    /// <param name="jobs">The jobs that the node runs while it leads.</param>
     public (Candidate Candidate, InterceptedStore Way) NewWithWay(string nodeId, TimeProvider clock, params ILeaderJob[] jobs)
     {
         var (candidate, way) = Nodes.New(nodeId);
@@ -45,7 +46,7 @@ internal sealed class JobNodes(SimulatedWorld world)
     public static TestJob Every(string name, int seconds, Action run) =>
         Once(name, _ => run()) with { Schedule = JobSchedule.Every(TimeSpan.FromSeconds(seconds)) };
 
-    /// <summary>A run that takes this long, unless it is told to stop.</summary>
+    /// <summary>Creates a job body that runs for the given duration unless it is canceled.</summary>
     public Func<JobContext, CancellationToken, Task<JobOutcome>> Lasting(TimeSpan duration) => async (_, stopping) =>
     {
         NoteBegin();

@@ -4,13 +4,13 @@ using static AspireElection.Tests.Jobs.JobNodes;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>When jobs are due.</summary>
+/// <summary>Tests when jobs are due.</summary>
 public sealed class JobTimesTests
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     [Fact]
-    public void A_period_does_not_drift_though_each_run_begins_a_little_late() => SimulatedWorld.Run(async world =>
+    public void A_periodic_job_does_not_drift_when_each_run_starts_slightly_late() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var runs = 0;
@@ -21,18 +21,18 @@ public sealed class JobTimesTests
     }, Day);
 
     [Fact]
-    public void A_failed_run_is_not_tried_again_past_its_next_due_time() =>
+    public void A_failed_run_is_not_retried_past_its_next_due_time() =>
         FailsAt([0, 1, 3, 7, 10, 11, 13, 17], period: 10, JobRetry.Default, within: TimeSpan.FromSeconds(19));
 
     [Fact]
-    public void A_job_may_say_how_often_and_after_which_pauses_it_is_tried_again()
+    public void A_job_can_configure_its_retry_count_and_delays()
     {
         var retry = new JobRetry { FirstPause = TimeSpan.FromSeconds(10), LongestPause = TimeSpan.FromSeconds(30), MostTimes = 4 };
         FailsAt([0, 10, 30, 60, 90], period: 3600, retry, within: TimeSpan.FromMinutes(59));
     }
 
     [Fact]
-    public void A_policy_that_cannot_be_is_refused()
+    public void An_invalid_retry_policy_is_rejected()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => new JobRetry { MostTimes = -1 });
         Assert.Throws<ArgumentOutOfRangeException>(() => new JobRetry { FirstPause = TimeSpan.Zero });
@@ -41,7 +41,7 @@ public sealed class JobTimesTests
     }
 
     [Fact]
-    public void A_run_that_takes_too_long_has_failed() => SimulatedWorld.Run(async world =>
+    public void A_run_that_exceeds_its_time_limit_fails() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var retry = new JobRetry { TimeLimit = TimeSpan.FromSeconds(5), MostTimes = 1 };
@@ -52,7 +52,7 @@ public sealed class JobTimesTests
     }, Day);
 
     [Fact]
-    public void A_job_that_is_asked_for_runs_at_once_and_keeps_its_schedule() => SimulatedWorld.Run(async world =>
+    public void A_manually_triggered_job_runs_immediately_and_keeps_its_schedule() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var once = 0;
@@ -71,7 +71,7 @@ public sealed class JobTimesTests
     });
 
     [Fact]
-    public void A_leader_that_is_told_to_stop_promises_no_run() => SimulatedWorld.Run(async world =>
+    public void A_resigning_leader_rejects_requests_to_run_a_job() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var node = await nodes.LeaderAsync("node-1", Every("job", 60, async (_, stopping) =>
@@ -90,12 +90,12 @@ public sealed class JobTimesTests
     });
 
     [Theory]
-    // Two in the night does not exist when summer time begins; half past two comes twice when it ends.
+    // 02:00 does not exist on the day that daylight saving time starts, and 02:30 occurs twice on the day that it ends.
     [InlineData("0 2 * * *", "2026-03-28T12:00:00Z", "2026-03-29T01:00:00Z", "2026-03-30T00:00:00Z")]
     [InlineData("30 2 * * *", "2026-10-24T12:00:00Z", "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z")]
     [InlineData("0 12 * * *", "2026-03-28T12:00:00Z", "2026-03-29T10:00:00Z", "2026-03-30T10:00:00Z")]
     [InlineData("30 0 12 * * *", "2026-03-28T12:00:00Z", "2026-03-29T10:00:30Z", "2026-03-30T10:00:30Z")]
-    public void A_time_of_the_day_is_that_of_its_zone_and_comes_once_each_night(string expression, string after, string first, string second)
+    public void A_daily_schedule_uses_its_time_zone_and_is_due_once_across_daylight_saving_changes(string expression, string after, string first, string second)
     {
         var schedule = JobSchedule.Cron(expression, "Europe/Berlin");
         var next = schedule.NextAfter(Time(after))!.Value;
@@ -108,11 +108,11 @@ public sealed class JobTimesTests
     [InlineData("0 25 * * *", "UTC", "'0 25 * * *' is no cron expression: ")]
     [InlineData("often", "UTC", "'often' is no cron expression: ")]
     [InlineData("0 2 * * *", "Europe/Atlantis", "The time zone 'Europe/Atlantis' was not found")]
-    public void What_is_no_time_is_refused(string expression, string zone, string says) =>
+    public void An_invalid_cron_expression_or_time_zone_is_rejected(string expression, string zone, string says) =>
         Assert.StartsWith(says, Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression, zone)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Of_the_hours_that_passed_while_nobody_led_the_latest_is_made_up_for_once() => SimulatedWorld.Run(async world =>
+    public void Cron_occurrences_missed_without_a_leader_cause_a_single_catch_up_run() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var begins = new List<DateTimeOffset>();
@@ -140,7 +140,7 @@ public sealed class JobTimesTests
         var job = Every("job", period, () =>
         {
             nodes.NoteBegin();
-            throw new InvalidOperationException("no");
+            throw new InvalidOperationException("the job failed");
         });
         await nodes.LeaderAsync("node-1", job with { Retry = retry });
         await world.PassAsync(within);
@@ -149,7 +149,7 @@ public sealed class JobTimesTests
 
     private static DateTimeOffset Time(string text) => DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
 
-    /// <summary>Its timers are two milliseconds late, as those of a real machine.</summary>
+    /// <summary>A clock whose timers fire two milliseconds late, like those of a real machine.</summary>
     private sealed class LateClock(TimeProvider clock) : TimeProvider
     {
         public override long TimestampFrequency => clock.TimestampFrequency;

@@ -5,15 +5,14 @@ using static AspireElection.Tests.Jobs.JobNodes;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Singleton jobs over changes of the leader.</summary>
+/// <summary>Tests singleton jobs across leader changes.</summary>
 public sealed class JobsTests
 {
-
     [Theory]
     [InlineData("1", false)]
     [InlineData("0", true)]
     [InlineData(null, true)]
-    public void A_late_write_of_its_begin_undoes_no_success_of_the_same_version(string? version, bool runsAgain) => SimulatedWorld.Run(async world =>
+    public void A_late_start_record_does_not_undo_a_success_of_the_same_version(string? version, bool runsAgain) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var (term, began) = (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
@@ -29,7 +28,7 @@ public sealed class JobsTests
     });
 
     [Fact]
-    public void A_failing_one_shows_its_error_and_is_tried_again_until_it_succeeds() => SimulatedWorld.Run(async world =>
+    public void A_failing_run_once_job_shows_its_error_and_is_retried_until_it_succeeds() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var tries = new List<long>();
@@ -39,7 +38,7 @@ public sealed class JobsTests
             if (tries.Count <= 4)
                 throw new InvalidOperationException("relation\n\"products\" exists");
         }));
-        await world.UntilAsync(() => tries.Count == 4, TimeSpan.FromSeconds(10), "it is tried again");
+        await world.UntilAsync(() => tries.Count == 4, TimeSpan.FromSeconds(10), "the job is retried");
         var failed = await nodes.StateAsync("migrations");
         Assert.Equal(("failed", "relation \"products\" exists"), (failed.State, failed.LastError));
         await world.PassAsync(TimeSpan.FromMinutes(1));
@@ -49,14 +48,14 @@ public sealed class JobsTests
     });
 
     [Fact]
-    public void One_that_may_not_be_tried_again_is_left_to_the_next_leader() => SimulatedWorld.Run(async world =>
+    public void A_failed_run_once_job_without_retries_is_left_to_the_next_leader() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var tries = 0;
         var job = Once("migrations", _ =>
         {
             if (++tries == 1)
-                throw new InvalidOperationException("no");
+                throw new InvalidOperationException("the job failed");
         }) with
         { Retry = JobRetry.Never };
         var first = await nodes.LeaderAsync("node-1", job);
@@ -69,7 +68,7 @@ public sealed class JobsTests
     });
 
     [Fact]
-    public void A_period_is_kept_over_a_change_of_the_leader() => SimulatedWorld.Run(async world =>
+    public void A_periodic_job_keeps_its_period_across_a_leader_change() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var first = await nodes.LeaderAsync("node-1", Every("cache-warming", 60, nodes.NoteBegin));
@@ -84,7 +83,7 @@ public sealed class JobsTests
     });
 
     [Fact]
-    public void A_damaged_state_does_not_keep_jobs_from_running() => SimulatedWorld.Run(async world =>
+    public void A_corrupt_job_state_does_not_prevent_jobs_from_running() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var ran = false;
@@ -96,7 +95,7 @@ public sealed class JobsTests
     });
 
     [Fact]
-    public void A_job_is_told_when_its_leader_resigns_and_its_state_is_written_before_the_seat_is_free() => SimulatedWorld.Run(async world =>
+    public void A_job_is_canceled_on_resignation_and_its_state_is_written_before_the_release() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var told = false;
@@ -121,7 +120,7 @@ public sealed class JobsTests
     });
 
     [Fact]
-    public void A_state_tells_the_last_durations_and_the_next_run() => SimulatedWorld.Run(async world =>
+    public void The_job_state_contains_the_recent_durations_and_the_next_run() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var run = 0;
@@ -153,7 +152,7 @@ public sealed class JobsTests
     [InlineData("""{"job":"a"}""", null)]
     [InlineData("[]", null)]
     [InlineData("null", null)]
-    public void What_others_wrote_is_checked_where_it_is_read(string json, string? state)
+    public void Job_state_written_by_other_nodes_is_validated_when_it_is_read(string json, string? state)
     {
         var read = JobState.FromJson(json);
         Assert.Equal((state, null, null), (read?.State, read?.LastRun, read?.NextRun));
@@ -161,7 +160,7 @@ public sealed class JobsTests
     }
 
     [Fact]
-    public void A_job_does_not_begin_when_the_term_ended_while_its_state_was_written() => SimulatedWorld.Run(async world =>
+    public void A_job_does_not_start_if_the_term_ended_while_its_state_was_being_written() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var (candidate, way) = nodes.Nodes.New("node-1");
@@ -170,7 +169,7 @@ public sealed class JobsTests
         var job = new JobRun(Once("migrations", _ => ran = true), ledger, candidate.Telemetry, world.Clock, world.Threads, NullLogger.Instance);
         candidate.AddWork(new LeaderJobs([job], ledger, world.Clock, TimeSpan.FromSeconds(1), NullLogger.Instance).RunAsync);
         await candidate.UntilLeadingAsync();
-        way.Away = new StoreUnavailableException("away");
+        way.Away = new StoreUnavailableException("unavailable");
         await world.PassAsync(Nodes.Lease);
         Assert.False(candidate.IsLeader);
         Assert.False(ran);
@@ -185,10 +184,10 @@ public sealed class JobsTests
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]
-    public void A_period_is_above_0(int ticks) =>
+    public void A_period_must_be_positive(int ticks) =>
         Assert.Throws<ArgumentOutOfRangeException>(() => JobSchedule.Every(TimeSpan.FromTicks(ticks)));
 
-    /// <summary>Writes nothing, until it is told to give up.</summary>
+    /// <summary>A ledger whose writes hang until they are canceled.</summary>
     private sealed class StuckLedger(ILedger ledger, SimulatedWorld world) : ILedger
     {
         public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>

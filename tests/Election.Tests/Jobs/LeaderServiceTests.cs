@@ -10,7 +10,7 @@ using Microsoft.Extensions.Options;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Hosted services and jobs as users add them to their hosts.</summary>
+/// <summary>Tests hosted services and jobs that are added to a host through the public API.</summary>
 public sealed class LeaderServiceTests : IAsyncDisposable
 {
     private readonly InProcessStore _store = new(BootClock.Instance);
@@ -19,7 +19,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task A_background_service_runs_on_the_leader_only_and_ends_before_the_next_one_begins()
+    public async Task A_background_service_runs_only_on_the_leader_and_stops_before_the_next_one_starts()
     {
         using var first = await StartAsync("node-1", election => election.AddLeaderService<Consumer>());
         await _journal.UntilAsync("node-1 begins");
@@ -33,19 +33,19 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_service_that_throws_or_returns_is_started_again()
+    public async Task A_service_that_throws_or_returns_is_restarted()
     {
         using var host = await StartAsync("node-1", election => election.AddLeaderService<Unsteady>("unsteady"));
         await _journal.UntilAsync("start 3");
         await Wait.UntilAsync(
-            async () => Assert.Single(await JobState.ReadAllAsync(_store, "shop", default)) is { State: "running", LastRuns.Count: 2 }, "it runs on");
+            async () => Assert.Single(await JobState.ReadAllAsync(_store, "shop", default)) is { State: "running", LastRuns.Count: 2 }, "the service keeps running");
         var state = Assert.Single(await JobState.ReadAllAsync(_store, "shop", default));
-        Assert.Equal([("failed", "the queue is away"), ("done", null)], state.LastRuns.Select(r => (r.Outcome, r.Error)));
+        Assert.Equal([("failed", "the queue is unavailable"), ("done", null)], state.LastRuns.Select(r => (r.Outcome, r.Error)));
         await host.StopAsync();
     }
 
     [Fact]
-    public async Task Metrics_tell_whether_a_service_is_up()
+    public async Task The_running_metric_shows_whether_a_service_is_running()
     {
         const string Node = "node-of-metrics";
         var running = 0L;
@@ -62,7 +62,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_service_that_wants_to_know_of_each_step_is_told_in_the_order_of_a_host()
+    public async Task A_lifecycle_service_receives_its_calls_in_the_same_order_as_in_the_generic_host()
     {
         using var host = await StartAsync("node-1", election => election.AddLeaderService<Careful>());
         await _journal.UntilAsync("started");
@@ -71,7 +71,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Jobs_that_block_take_no_thread_of_the_pool_by_which_a_leader_renews()
+    public async Task Jobs_run_off_the_thread_pool_so_that_blocking_cannot_starve_renewals()
     {
         using var host = await StartAsync("node-1", election => election.AddLeaderJob<Placed>());
         await _journal.UntilAsync("on the pool: False");
@@ -79,17 +79,17 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_service_that_blocks_where_it_starts_holds_up_no_other_and_no_stop()
+    public async Task A_service_that_blocks_in_StartAsync_delays_neither_other_jobs_nor_shutdown()
     {
         using var host = await StartAsync("node-1", election => election.AddLeaderService<NeverUp>().AddLeaderJob<Freeing>());
-        await _journal.UntilAsync("starts for ever");
+        await _journal.UntilAsync("start is blocked");
         await _journal.UntilAsync("other");
         await host.StopAsync();
-        Assert.Equal("waiting", (await JobState.ReadAllAsync(_store, "shop", default)).Single(s => s.Job == "NeverUp").State);
+        Assert.Equal("waiting", (await JobState.ReadAllAsync(_store, "shop", default)).Single(s => s.Job == nameof(NeverUp)).State);
     }
 
     [Fact]
-    public async Task A_job_can_be_run_by_a_test_of_its_own()
+    public async Task A_unit_test_can_run_a_job_without_a_host()
     {
         await using var candidate = new Candidate("shop", _store, new ElectionOptions { NodeId = "node-1" });
         var progress = 0.0;
@@ -104,7 +104,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Theory]
     [InlineData("Production")]
     [InlineData("Development")]
-    public async Task A_job_with_a_scoped_service_is_made_anew_for_each_run_and_any_other_once(string environment)
+    public async Task A_job_with_a_scoped_service_is_recreated_for_each_run_and_other_jobs_are_reused(string environment)
     {
         using var host = await StartAsync("node-1", election => election.AddLeaderJob<WithContext>().AddLeaderJob<Counting>(), environment);
         await Wait.UntilAsync(() => _journal.Lines.Count(l => l.StartsWith("run with", StringComparison.Ordinal)) >= 2, "the scoped job runs twice");
@@ -116,26 +116,26 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_got_a_leadership_from_a_campaign_is_waited_for()
+    public async Task Stopping_waits_until_the_caller_disposes_the_leadership_from_CampaignAsync()
     {
         await using var first = New("node-1");
         await using var second = New("node-2");
         var held = await first.CampaignAsync();
         await second.StartAsync();
         var stopped = first.StopAsync();
-        await Wait.UntilAsync(() => held.Resigning.IsCancellationRequested, "it is told to end");
+        await Wait.UntilAsync(() => held.Resigning.IsCancellationRequested, "the resignation is signaled");
         Assert.True(held.IsTrusted);
         Assert.False(second.IsLeader);
         await held.DisposeAsync();
         Assert.False(held.IsTrusted);
         await stopped;
-        await Wait.UntilAsync(() => second.IsLeader, "the next one leads");
+        await Wait.UntilAsync(() => second.IsLeader, "the second node leads");
 
         Candidate New(string nodeId) => new("held", _store, new ElectionOptions { NodeId = nodeId, DrainLimit = TimeSpan.FromMinutes(1) });
     }
 
     [Fact]
-    public async Task A_stop_takes_a_token_that_ends_only_the_waiting()
+    public async Task Canceling_the_token_of_ResignAsync_or_StopAsync_cancels_only_the_wait()
     {
         await using var candidate = new Candidate("held", _store, new ElectionOptions { NodeId = "node-1", DrainLimit = TimeSpan.FromMinutes(1) });
         var held = await candidate.CampaignAsync();
@@ -147,7 +147,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_blocks_after_a_stop_holds_up_nobody_else_who_waits_for_it()
+    public async Task A_blocking_continuation_of_StopAsync_does_not_delay_other_callers()
     {
         var candidate = new Candidate("held", _store, new ElectionOptions { NodeId = "node-1" });
         var held = await candidate.CampaignAsync();
@@ -167,7 +167,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Theory]
     [InlineData(0.5)]
     [InlineData(10)]
-    public void A_host_has_time_enough_to_drain(double minutes)
+    public void The_host_shutdown_timeout_is_extended_beyond_the_drain_limit(double minutes)
     {
         var limit = TimeSpan.FromMinutes(minutes);
         var builder = Host.CreateApplicationBuilder();
@@ -222,7 +222,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
             journal.Write($"start {start}");
             await Task.Yield();
             if (start == 1)
-                throw new InvalidOperationException("the queue is away");
+                throw new InvalidOperationException("the queue is unavailable");
             if (start > 2)
                 await Task.Delay(Timeout.Infinite, stoppingToken);
         }
@@ -253,7 +253,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
-            journal.Write("starts for ever");
+            journal.Write("start is blocked");
             cancellationToken.WaitHandle.WaitOne();
             return Task.FromCanceled(cancellationToken);
         }

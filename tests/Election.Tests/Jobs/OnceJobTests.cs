@@ -4,7 +4,7 @@ using static AspireElection.Tests.Jobs.JobNodes;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Versions and order of jobs that run once.</summary>
+/// <summary>Tests the versions and the order of jobs that run once.</summary>
 public sealed class OnceJobTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Schedules that change, throw or were written for another scheduler.</summary>
+/// <summary>Tests schedules that change, throw or were written for another scheduler.</summary>
 public sealed class ScheduleTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -24,7 +24,7 @@ public sealed class ScheduleTests
         var (first, way) = nodes.NewWithWay("node-1", world.Clock, job);
         await first.UntilLeadingAsync();
         await nodes.New("node-2", job).StartAsync();
-        await world.UntilAsync(() => nodes.Begins.Count == 1, Hour * 2, "it runs", step: TimeSpan.FromSeconds(1));
+        await world.UntilAsync(() => nodes.Begins.Count == 1, Hour * 2, "the job runs", step: TimeSpan.FromSeconds(1));
 
         if (isKilled)
             way.Away = new StoreUnavailableException("killed");
@@ -44,7 +44,7 @@ public sealed class ScheduleTests
         await world.PassAsync(TimeSpan.FromMinutes(1));
 
         cron = "* * * * * *";
-        await world.UntilAsync(() => nodes.Begins.Count > 0, TimeSpan.FromSeconds(4), "it runs");
+        await world.UntilAsync(() => nodes.Begins.Count > 0, TimeSpan.FromSeconds(4), "the job runs");
         cron = "0 2 * * *";
         await world.PassAsync(TimeSpan.FromMinutes(1));
 
@@ -123,10 +123,10 @@ public sealed class ScheduleTests
             await old.WaitForAsync("report");
 
         await using (var without = await new Replica("without", store, _ => { }).LeadAsync())
-            await Wait.UntilAsync(async () => await without.StateAsync("report") is { State: JobState.Removed, NextRun: null }, "it is shown as removed");
+            await Wait.UntilAsync(async () => await without.StateAsync("report") is { State: JobState.Removed, NextRun: null }, "the job is shown as removed");
 
         await using var rolledBack = await WithJob().LeadAsync();
-        await Wait.UntilAsync(async () => await rolledBack.StateAsync("report") is { State: "waiting", NextRun: not null, Runs: 1 }, "it keeps its schedule");
+        await Wait.UntilAsync(async () => await rolledBack.StateAsync("report") is { State: "waiting", NextRun: not null, Runs: 1 }, "the job keeps its schedule");
 
         Replica WithJob() => new("with", store, election => election.AddJob("report", JobSchedule.Every(Hour), () => { }));
     }

@@ -60,7 +60,7 @@ public sealed class SharedFileTests : FolderFixture
 
     [Fact]
     public void A_full_disk_is_not_retried() =>
-        Assert.Throws<IOException>(() => SharedFile.Retry<bool>(() => throw new IOException("full", DiskFull), SharedFile.IsBusyOnWindows, _ => Assert.Fail("It was retried.")));
+        Assert.Throws<IOException>(() => SharedFile.Retry<bool>(() => throw new IOException("full", DiskFull), SharedFile.IsBusyOnWindows, _ => Assert.Fail("The operation was retried.")));
 
     [Fact]
     public async Task A_concurrent_reader_sees_only_complete_versions_while_a_file_is_replaced()
@@ -130,7 +130,7 @@ public sealed class SharedFileTests : FolderFixture
     [SupportedOSPlatform("windows")]
     public void Windows_accepts_the_layout_of_the_rename_request()
     {
-        Assert.SkipUnless(OperatingSystem.IsWindows(), "It calls the Win32 API.");
+        Assert.SkipUnless(OperatingSystem.IsWindows(), "This test calls the Win32 API.");
         const int fileRenameInfo = 3, replaceIfExists = 1;
         var path = Create("term-ä", "old");
 

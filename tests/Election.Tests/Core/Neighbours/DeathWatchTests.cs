@@ -8,7 +8,10 @@ using AspireElection.Workers;
 
 namespace AspireElection.Neighbours;
 
-/// <summary>A process counts as ended only where that is certain: its socket is closed, and it is gone.</summary>
+/// <summary>
+/// Verifies that a process counts as exited only when that is certain: its socket is closed and the process no longer
+/// exists.
+/// </summary>
 public sealed class DeathWatchTests : IDisposable
 {
     private readonly string _life = RandomNumberGenerator.GetHexString(LifeSocket.Length, lowercase: true);
@@ -19,9 +22,10 @@ public sealed class DeathWatchTests : IDisposable
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The library detects the exit of a local leader only on Linux.");
         _socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        // Its folder is there once this process has a socket of its own.
+        // Creating this process's own socket also creates the socket folder.
         Assert.NotNull(LifeSocket.Name);
-        // Under another name, which goes when the socket is closed here; what a killed process had stays.
+        // Bind under a temporary name and rename the file: disposing a socket deletes the bound path, whereas a killed
+        // process leaves its socket file behind.
         _socket.Bind(LifeSocket.At(_life + "-"));
         File.Move(LifeSocket.At(_life + "-").ToString(), LifeSocket.At(_life).ToString());
     }
@@ -40,7 +44,7 @@ public sealed class DeathWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task It_is_told_when_the_process_ends_and_whoever_comes_later()
+    public async Task A_process_exit_is_reported_to_existing_and_later_watchers()
     {
         var process = Sleeper();
         Note(SeenProcess.Of(process.Id));
@@ -50,7 +54,7 @@ public sealed class DeathWatchTests : IDisposable
         {
             process.Kill();
             await process.WaitForExitAsync();
-            // A child of it may have the socket still, and may work on.
+            // A child process may have inherited the socket and may still be working.
             Assert.False(watch.IsCompleted);
         }
 
@@ -62,11 +66,11 @@ public sealed class DeathWatchTests : IDisposable
     [Theory]
     [InlineData("died")]
     [InlineData(null)]
-    public async Task Who_is_granted_the_seat_before_its_watch_has_told_knows_a_death_from_a_release(string? ended)
+    public async Task A_node_granted_the_lease_before_its_watch_fires_distinguishes_a_crash_from_a_release(string? ended)
     {
         var process = Sleeper();
         Note(SeenProcess.Of(process.Id));
-        // It stays open, so the watch tells nothing.
+        // The socket stays open, so the watch never fires.
         _socket.Listen();
         using var folder = new LockFolder();
         await using var store = new FileStore(folder.Path, BootClock.Instance);
@@ -83,13 +87,13 @@ public sealed class DeathWatchTests : IDisposable
 
         await store.ReleaseAsync(held.Term, default);
 
-        await Wait.UntilAsync(() => next.IsLeader, "the next leads");
+        await Wait.UntilAsync(() => next.IsLeader, "the next node leads");
         var seen = next.Leadership!.Succession;
         Assert.Equal((ended, "node-1"), (seen.Ended, seen.Previous?.NodeId));
     }
 
     [Fact]
-    public async Task A_process_that_lives_without_its_socket_has_not_ended()
+    public async Task A_running_process_with_a_closed_socket_is_not_reported_as_exited()
     {
         Note(SeenProcess.Of(Sleeper().Id));
         _socket.Dispose();
@@ -97,7 +101,7 @@ public sealed class DeathWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task Where_too_many_listen_nothing_is_known()
+    public async Task A_full_socket_backlog_is_not_reported_as_an_exit()
     {
         Note(SeenProcess.Of(Sleeper().Id));
         _socket.Listen(0);
@@ -107,9 +111,9 @@ public sealed class DeathWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task One_whose_parent_has_not_asked_for_its_end_has_ended()
+    public async Task A_zombie_process_is_reported_as_exited()
     {
-        // The parent becomes a program that never asks.
+        // The parent execs a program that never reaps its children.
         var parent = Start("sh", "-c", "sleep 600 & echo $!; exec sleep 600");
         var child = int.Parse((await parent.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
         Note(SeenProcess.Of(child));
@@ -124,7 +128,7 @@ public sealed class DeathWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task A_number_that_was_given_again_is_another_process()
+    public async Task A_process_whose_ID_was_reused_is_reported_as_exited()
     {
         Note(SeenProcess.Of(Sleeper().Id) with { StartedAt = "1" });
         _socket.Dispose();
@@ -132,7 +136,7 @@ public sealed class DeathWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task Of_another_machine_boot_or_container_nothing_is_known()
+    public async Task A_process_of_another_machine_boot_or_container_is_not_reported_as_exited()
     {
         var process = Sleeper();
         Note(SeenProcess.Of(process.Id) with { World = "another one" });
@@ -146,7 +150,7 @@ public sealed class DeathWatchTests : IDisposable
     [InlineData("")]
     [InlineData("no note")]
     [InlineData("-1 2 3")]
-    public async Task Without_a_note_nothing_is_known(string? note)
+    public async Task A_missing_or_invalid_process_file_is_not_reported_as_an_exit(string? note)
     {
         if (note is not null)
             await File.WriteAllTextAsync(LifeSocket.NotePath(_life), note);
@@ -155,7 +159,7 @@ public sealed class DeathWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task A_socket_that_is_gone_from_its_folder_says_nothing()
+    public async Task A_deleted_socket_file_is_not_reported_as_an_exit()
     {
         var process = Sleeper();
         Note(SeenProcess.Of(process.Id));
@@ -170,7 +174,7 @@ public sealed class DeathWatchTests : IDisposable
     [InlineData("pod.7.0123456789abba9876543210", "0123456789ab")]
     [InlineData("../../../../../../etc/pass", null)]
     [InlineData("0123456789ABBA9876543210", null)]
-    public void An_incarnation_names_the_socket_unless_it_is_of_an_earlier_version(string incarnation, string? life) => Assert.Equal(life, LifeSocket.In(incarnation));
+    public void An_incarnation_yields_a_socket_name_unless_it_is_malformed_or_from_an_older_version(string incarnation, string? life) => Assert.Equal(life, LifeSocket.In(incarnation));
 
     private void Note(SeenProcess process) => File.WriteAllText(LifeSocket.NotePath(_life), process.ToString());
 
