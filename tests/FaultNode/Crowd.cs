@@ -7,14 +7,18 @@ using StackExchange.Redis;
 namespace AspireElection.FaultNodes;
 
 /// <summary>
-/// Many candidates in one process, over one store: "crowd STORE NAME ELECTIONS CANDIDATES LEASE_MS". It
-/// takes orders on standard input (resign, report, stop) and prints what the test needs to compare it with other processes.
+/// Hosts many candidates on one store in one process: <c>crowd STORE NAME ELECTIONS CANDIDATES LEASE_MS</c>. It reads
+/// commands from standard input (count, members, resign, report, stop) and prints the leadership periods, which the
+/// test compares with those of other processes.
 /// </summary>
 internal sealed class Crowd : IAsyncDisposable
 {
     public const string Word = "crowd";
 
-    /// <summary>The server's connection string: it holds a password, which arguments must not.</summary>
+    /// <summary>
+    /// The environment variable with the server's connection string. The string contains a password, so it must not be
+    /// a command-line argument.
+    /// </summary>
     public const string Connection = "CROWD_CONNECTION";
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(10);
@@ -33,7 +37,7 @@ internal sealed class Crowd : IAsyncDisposable
         var (store, name) = (arguments[0], arguments[1]);
         var (elections, candidates, lease) = (Whole(arguments[2]), Whole(arguments[3]), TimeSpan.FromMilliseconds(Whole(arguments[4])));
         await using var crowd = new Crowd(await OpenAsync(store, Environment.GetEnvironmentVariable(Connection)!));
-        // The client has us continue on the thread that reads its answers; what follows blocks its thread.
+        // The client resumes this method on the thread that reads its responses, and the code below blocks its thread.
         await Task.Yield();
         for (var election = 0; election < elections; election++)
         {
@@ -65,7 +69,7 @@ internal sealed class Crowd : IAsyncDisposable
     {
         "redis" => new RedisStore(await ConnectionMultiplexer.ConnectAsync(connection), BootClock.Instance),
         "postgres" => new PostgresStore(connection, BootClock.Instance),
-        _ => throw new ArgumentException($"A crowd knows no store '{store}'.", nameof(store)),
+        _ => throw new ArgumentException($"The crowd command does not support the store '{store}'. Use redis or postgres.", nameof(store)),
     };
 
     private async Task ObeyAsync(string order)
@@ -115,14 +119,17 @@ internal sealed class Crowd : IAsyncDisposable
         Console.WriteLine("reported");
     }
 
-    /// <summary>Asks everybody again and again. Whoever says yes twice for a term led all the time between.</summary>
+    /// <summary>
+    /// Polls every candidate. A candidate that reports the same term in two samples was the leader for the whole time
+    /// between them.
+    /// </summary>
     private void Watch()
     {
         while (!_over)
         {
             foreach (var candidate in _candidates)
             {
-                // First the clock, then the question: what is noted is never later than the truth.
+                // Read the clock before checking leadership, so that the recorded end is never later than the real one.
                 var now = DateTime.UtcNow;
                 if (candidate.Leadership is not { } leadership)
                     continue;

@@ -6,15 +6,17 @@ using StackExchange.Redis;
 namespace AspireElection.FaultNodes;
 
 /// <summary>
-/// A process that leads many elections over one connection to Redis and does nothing else: "leaders ELECTIONS LEASE_MS".
-/// Over some leases it measures itself and prints the bytes that each election keeps alive, the microseconds of processor
-/// time for each renewal that is due in the best of the leases, and how many it leads.
+/// Leads many elections over one Redis connection and measures the cost: <c>leaders ELECTIONS LEASE_MS</c>. After
+/// several lease durations it prints the retained bytes per election, the CPU microseconds per scheduled renewal in the
+/// cheapest sample, and the number of elections that it leads.
 /// </summary>
 internal static class Leaders
 {
     public const string Word = "leaders";
 
-    /// <summary>Who else is busy on the machine makes one dearer, for a while.</summary>
+    /// <summary>
+    /// The number of samples, each one lease duration long. Other load on the machine can inflate a single sample.
+    /// </summary>
     private const int Leases = 3;
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
@@ -24,7 +26,7 @@ internal static class Leaders
         var (count, lease) = (Whole(arguments[0]), TimeSpan.FromMilliseconds(Whole(arguments[1])));
         var connection = await ConnectionMultiplexer.ConnectAsync(Environment.GetEnvironmentVariable(Crowd.Connection)!);
         await using var store = new RedisStore(connection, BootClock.Instance);
-        // The client has us continue on the thread that reads its answers; what follows blocks its thread.
+        // The client resumes this method on the thread that reads its responses, and the code below blocks its thread.
         await Task.Yield();
         var options = new ElectionOptions { NodeId = "leader", LeaseDuration = lease, RenewPeriod = lease / 3, ElectionAttributes = false };
         Candidate Stand(int number) => new($"leaders-{number}", store, options);
@@ -52,14 +54,15 @@ internal static class Leaders
                 await aLease.WaitForNextTickAsync();
                 used = Environment.CpuUsage.TotalTime - used;
                 least = used < least ? used : least;
-                // A machine that is late keeps many renewals on their way.
+                // An overloaded machine has many renewals in flight, which inflates the sample.
                 alive = Math.Min(alive, Alive());
             }
 
             return (alive, least);
         }
 
-        // What the first half needs beside itself is the code, the threads, and the client's connection with its buffers.
+        // The first half is the baseline. It includes the fixed costs: code, threads, and the client's connection and
+        // buffers.
         await LeadAsync(count / 2);
         var (before, _) = await MeasureAsync();
         await LeadAsync(count);
@@ -71,7 +74,9 @@ internal static class Leaders
         return 0;
     }
 
-    /// <summary>The least of some: what a renewal on its way needs for a moment belongs to no election.</summary>
+    /// <summary>
+    /// Returns the minimum of several heap measurements, to exclude the temporary allocations of renewals in flight.
+    /// </summary>
     private static long Alive() => Enumerable.Range(0, 3).Min(_ => GC.GetTotalMemory(forceFullCollection: true));
 
     private static int Whole(string text) => int.Parse(text, CultureInfo.InvariantCulture);

@@ -2,7 +2,9 @@ using AspireElection.Jobs;
 
 namespace AspireElection.FaultNodes;
 
-/// <summary>Work that has to take effect once in the cluster's life; its effect is an entry of a log.</summary>
+/// <summary>
+/// A job that must take effect exactly once in the lifetime of the cluster. Its effect is one log entry.
+/// </summary>
 internal sealed class OnceJob : ILeaderJob
 {
     public const string Log = "once";
@@ -13,7 +15,7 @@ internal sealed class OnceJob : ILeaderJob
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
-        // Without a look at what is there: that it runs once is the elector's to see to.
+        // The job deliberately does not check for an existing entry: the library must ensure that it runs only once.
         await context.Ledger.AppendAsync(context.Term, Log, $"{context.Term.Token}", 100, stopping);
         return JobOutcome.Done;
     }

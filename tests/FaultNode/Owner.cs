@@ -3,7 +3,9 @@ using System.Globalization;
 
 namespace AspireElection.FaultNodes;
 
-/// <summary>Ends this process when the test that started it is gone: a killed test must leave nobody behind.</summary>
+/// <summary>
+/// Kills this process when the test process that started it exits, so that a killed test leaves no orphans.
+/// </summary>
 internal static class Owner
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
@@ -20,7 +22,7 @@ internal static class Owner
     {
         while (Directory.Exists($"/proc/{process}"))
             Thread.Sleep(Period);
-        // At once: an orderly stop would wait for servers that are gone as well.
+        // Skip the graceful shutdown, which would wait for servers that have exited as well.
         Process.GetCurrentProcess().Kill();
     }
 }

@@ -9,8 +9,9 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.FaultNodes;
 
 /// <summary>
-/// A worker for the tests of faults: the very same program, with jobs beside its own that write without a pause, and
-/// with a way to starve it. Told "crowd" it hosts many candidates instead, told "leaders" it leads many elections, and told "shop" it is a user's host.
+/// The worker for fault tests. It is the regular worker plus extra jobs, one of which writes continuously, and an
+/// endpoint that starves the thread pool. The first argument can select another mode: <c>crowd</c> hosts many
+/// candidates, <c>leaders</c> leads many elections, and <c>shop</c> runs a typical user application.
 /// </summary>
 internal static class Program
 {

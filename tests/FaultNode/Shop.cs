@@ -8,18 +8,21 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.FaultNodes;
 
-/// <summary>A host as a user writes it, with a nightly job and a service for the leader: "shop NODE JOURNAL". Both write into the journal what they do.</summary>
+/// <summary>
+/// A typical user application with a nightly job and a leader service: <c>shop NODE JOURNAL</c>. Both record their
+/// activity in the journal file.
+/// </summary>
 internal static class Shop
 {
     public const string Word = "shop";
 
-    /// <summary>The connection string of this name, or of the other, says where it elects.</summary>
+    /// <summary>The name of a connection string. The one that is configured selects the election store.</summary>
     public const string Redis = "redis";
 
     /// <inheritdoc cref="Redis"/>
     public const string Postgres = "postgres";
 
-    /// <summary>Far more than a test lasts.</summary>
+    /// <summary>The interval of the nightly job, which is much longer than any test.</summary>
     public static readonly TimeSpan Night = TimeSpan.FromHours(24);
 
     public static async Task<int> RunAsync(string[] arguments)
@@ -48,7 +51,7 @@ internal static class Shop
                 }
                 catch (IOException)
                 {
-                    // Another process writes just now.
+                    // Another process is writing to the file.
                     Thread.Sleep(1);
                 }
             }

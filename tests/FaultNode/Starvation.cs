@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AspireElection.FaultNodes;
 
-/// <summary>Blocks every thread of the pool for a while, as badly written work does.</summary>
+/// <summary>Blocks every thread pool thread for a given time, as badly written application code would.</summary>
 internal static class Starvation
 {
     private const int Blocked = 200;
@@ -11,7 +11,7 @@ internal static class Starvation
     public static void Map(WebApplication app) => app.MapPost("/starve", (int ms) =>
     {
         var duration = TimeSpan.FromMilliseconds(ms);
-        // Not from the pool: it must answer before.
+        // Use a dedicated thread, because the pool still has to send the response.
         new Thread(() => Starve(duration)) { IsBackground = true }.Start();
         return Results.Accepted();
     });

@@ -1,14 +1,17 @@
 namespace AspireElection.FaultNodes;
 
-/// <summary>What a test tells a node besides the settings of a worker.</summary>
+/// <summary>The environment variables that a test sets for a node in addition to the worker's settings.</summary>
 internal static class Variables
 {
-    /// <summary>Where <see cref="WritingJob"/> writes: <c>redis:</c> or <c>postgres:</c> and a connection string, else the ledger.</summary>
+    /// <summary>
+    /// Selects where <see cref="WritingJob"/> writes: <c>redis:</c> or <c>postgres:</c> followed by a connection
+    /// string. Otherwise the job writes to the ledger.
+    /// </summary>
     public const string Register = "FAULT_REGISTER";
 
-    /// <summary>A folder whose SQL files take the place of the worker's own migrations.</summary>
+    /// <summary>A folder whose SQL files replace the worker's built-in migrations.</summary>
     public const string Migrations = "FAULT_MIGRATIONS";
 
-    /// <summary>The process id of the test, without which the node ends.</summary>
+    /// <summary>The id of the test process. The node kills itself when that process exits.</summary>
     public const string Owner = "FAULT_OWNER";
 }

@@ -9,8 +9,8 @@ using Microsoft.AspNetCore.Http;
 namespace AspireElection.FaultNodes;
 
 /// <summary>
-/// Writes its token every few milliseconds for as long as the leadership lasts, and then for another lease as a past
-/// leader that does not know when to stop: only the fence can refuse those writes.
+/// Writes its fencing token every few milliseconds while it is the leader. It then keeps writing for one more lease
+/// duration, like a former leader that fails to stop. Only the fence can reject those writes.
 /// </summary>
 internal sealed class WritingJob(WorkerSettings settings, IRegister register, LineWriter lines, TimeProvider clock) : ILeaderJob
 {
@@ -27,7 +27,7 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
         var leadership = context.Leadership;
-        // On the thread of cancellations: this line comes although the pool may be starved.
+        // The callback runs on the cancellation thread, so this line is printed even if the thread pool is starved.
         await using var told = leadership.Lost.Register(() => Say("TOLD LOST", leadership));
         Say("JOB STARTED", leadership);
         try
@@ -46,7 +46,7 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
         return JobOutcome.Done;
     }
 
-    /// <summary>For how long the writing goes on after it was told to stop.</summary>
+    /// <summary>Maps the endpoint that sets how long the job keeps writing after it is asked to stop.</summary>
     public static void MapDrain(WebApplication app) => app.MapPost("/drain", (int ms) =>
     {
         Interlocked.Exchange(ref s_drainMilliseconds, ms);
@@ -68,7 +68,7 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
             }
             catch (Exception)
             {
-                // The register is away, or the wait was cancelled: what counts is what it accepted.
+                // The register is unavailable or the write was canceled. The test checks only the accepted writes.
                 pause = PauseAfterError;
             }
 

@@ -2,13 +2,19 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Machine;
 
-/// <summary>Looks at the processes of this machine through /proc.</summary>
+/// <summary>Inspects the processes on this machine through /proc.</summary>
 internal static class LinuxProcess
 {
-    /// <summary>The processes that have this <c>NAME=value</c> in their environment: each child inherits it, so none hides.</summary>
+    /// <summary>
+    /// Finds the processes that have the given <c>NAME=value</c> in their environment. Children inherit the variable,
+    /// so they are all found.
+    /// </summary>
     public static IReadOnlyList<int> With(string variable) => [.. All().Where(p => Read(p, "environ").Split('\0').Contains(variable))];
 
-    /// <summary>What a process has started, and what that has; parents first, so that who stops them in this order meets no new children.</summary>
+    /// <summary>
+    /// Returns the descendants of a process, parents first, so that stopping them in this order leaves no parent
+    /// running that could start new children.
+    /// </summary>
     public static IReadOnlyList<int> Below(int process)
     {
         var children = All().ToLookup(ParentOf);
@@ -17,13 +23,13 @@ internal static class LinuxProcess
         return tree;
     }
 
-    /// <summary>The value of a variable that one of these processes has in its environment.</summary>
+    /// <summary>Returns the value of an environment variable from the first of the processes that has it.</summary>
     public static string VariableOf(IEnumerable<int> processes, string name) =>
         processes.SelectMany(p => Read(p, "environ").Split('\0')).First(v => v.StartsWith(name + "=", StringComparison.Ordinal))[(name.Length + 1)..];
 
     public static string Describe(IEnumerable<int> processes) => string.Join("; ", processes.Select(p => $"{p} {Read(p, "cmdline").Replace('\0', ' ')}"));
 
-    /// <summary>A signal stops one thread after the other.</summary>
+    /// <summary>Returns whether all threads of the process are stopped. A signal stops them one at a time.</summary>
     public static bool IsStopped(int process) => Directory.EnumerateDirectories($"/proc/{process}/task")
         .All(thread => Read(process, $"task/{Path.GetFileName(thread)}/status").Contains("State:\tT", StringComparison.Ordinal));
 
@@ -36,7 +42,9 @@ internal static class LinuxProcess
         .Select(folder => int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0)
         .Where(id => id > 0);
 
-    /// <summary>From <c>pid (name) state parent …</c>: the name may hold spaces and brackets.</summary>
+    /// <summary>
+    /// Parses the parent id from <c>pid (name) state parent …</c>. The name can contain spaces and parentheses.
+    /// </summary>
     private static int ParentOf(int process) => Read(process, "stat") is { Length: > 0 } stat
         ? int.Parse(stat[(stat.LastIndexOf(')') + 2)..].Split(' ')[1], CultureInfo.InvariantCulture)
         : 0;
@@ -49,7 +57,7 @@ internal static class LinuxProcess
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return ""; // it ended meanwhile, or it is another user's and none of ours
+            return ""; // The process has exited, or it belongs to another user.
         }
     }
 }

@@ -5,30 +5,33 @@ using Xunit.Sdk;
 
 namespace AspireElection.Tests.Machine;
 
-/// <summary>Servers and the browser that tests need: this machine's own, or fetched into the user's cache by <c>eng/servers.sh</c>.</summary>
+/// <summary>
+/// Locates the servers and the browser that tests need. If one is not installed, <c>eng/servers.sh</c> downloads it
+/// into the user's cache.
+/// </summary>
 internal static class Programs
 {
-    /// <summary>The largest is the browser, with 110 MB.</summary>
+    /// <summary>The download timeout. The largest download is the browser, at 110 MB.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(5);
 
-    /// <summary>Each is fetched once in a process: what comes of it, null when all went well.</summary>
+    /// <summary>The error of each download, or null on success. Each download is attempted once per process.</summary>
     private static readonly ConcurrentDictionary<string, Lazy<string?>> s_fetched = new();
 
-    /// <summary>Finds or fetches a program, and skips the current test if neither is possible.</summary>
-    /// <param name="name">The program's name in <c>eng/servers.sh</c>.</param>
-    /// <param name="find">Returns null if the program is not installed.</param>
+    /// <summary>Finds or downloads a tool, and skips the current test if neither is possible.</summary>
+    /// <param name="name">The name of the tool in <c>eng/servers.sh</c>.</param>
+    /// <param name="find">Returns null if the tool is not installed.</param>
     public static T Need<T>(string name, Func<T?> find)
         where T : class
     {
         if (find() is { } found) return found;
         var problem = s_fetched.GetOrAdd(name, n => new Lazy<string?>(() => Fetch(n))).Value;
-        return find() ?? throw SkipException.ForSkip($"{name} is missing: {problem ?? "it was fetched and is not found"}");
+        return find() ?? throw SkipException.ForSkip($"{name} is missing: {problem ?? "the download succeeded, but the executable was not found"}");
     }
 
     private static string? Fetch(string name)
     {
-        if (OperatingSystem.IsLinux()) TestContext.Current.SendDiagnosticMessage($"{name} is not installed: fetching it into the user's cache, once");
-        var problem = OperatingSystem.IsLinux() ? RunScript(name) : "the tests start it by themselves on Linux only";
+        if (OperatingSystem.IsLinux()) TestContext.Current.SendDiagnosticMessage($"{name} is not installed; downloading it into the user's cache");
+        var problem = OperatingSystem.IsLinux() ? RunScript(name) : "the tests can download and start it only on Linux";
         if (problem is not null) TestContext.Current.SendDiagnosticMessage($"{name} is missing, and the tests that need it are skipped: {problem}");
         return problem;
     }
@@ -50,11 +53,11 @@ internal static class Programs
             if (script.WaitForExit(s_limit))
                 return script.ExitCode == 0 ? null : complaints.Result.TrimEnd().Split('\n')[^1];
             script.Kill(entireProcessTree: true);
-            return $"it was not fetched within {s_limit.TotalMinutes:0} minutes";
+            return $"the download did not complete within {s_limit.TotalMinutes:0} minutes";
         }
         catch (System.ComponentModel.Win32Exception)
         {
-            return "bash, which fetches it, is missing too";
+            return "the download requires bash, which is not installed";
         }
     }
 

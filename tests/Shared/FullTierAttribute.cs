@@ -3,8 +3,8 @@ using Xunit.v3;
 namespace AspireElection;
 
 /// <summary>
-/// Runs tests only in the third tier, <c>./test all</c>: benchmarks, mutants, long simulations and load. Takes precedence over
-/// <see cref="IntegrationTierAttribute"/>.
+/// Runs tests only in the third tier, <c>./test all</c>: benchmarks, mutants, long simulations and load. Takes
+/// precedence over <see cref="IntegrationTierAttribute"/>.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 internal sealed class FullTierAttribute : Attribute, ITraitAttribute

@@ -1,18 +1,22 @@
 namespace AspireElection;
 
 /// <summary>
-/// Upper bounds on elapsed time that hold only on an idle machine. They are benchmarks, so only <c>./test all</c> enforces them;
-/// the other tiers run the same tests for their behavior.
+/// Upper bounds on elapsed time that hold only on an idle machine. They are benchmarks, so only <c>./test all</c>
+/// enforces them; the other tiers run the same tests for their behavior.
 /// </summary>
 internal static class TimingBounds
 {
-    /// <summary>The timeout for something that needs no waiting, on a machine whose cores are all busy.</summary>
+    /// <summary>
+    /// The timeout for an operation that should complete immediately, on a machine whose cores are all busy.
+    /// </summary>
     public static readonly TimeSpan Generous = TimeSpan.FromSeconds(20);
 
     /// <summary>Whether the environment variable <c>TIMING_BOUNDS</c> is 1, as <c>./test all</c> sets it.</summary>
     public static bool Enforced { get; } = Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1";
 
-    /// <summary>Returns <paramref name="bound"/> if bounds are enforced, otherwise a timeout that only proves eventual progress.</summary>
+    /// <summary>
+    /// Returns <paramref name="bound"/> if bounds are enforced, otherwise a timeout that only proves eventual progress.
+    /// </summary>
     public static TimeSpan Limit(TimeSpan bound) => Enforced ? bound : bound + Generous;
 
     /// <summary>Fails if <paramref name="elapsed"/> exceeds the <see cref="Limit"/> of <paramref name="bound"/>.</summary>

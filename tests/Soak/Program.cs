@@ -1,4 +1,4 @@
 using AspireElection.Faults.Soaks;
 
-// ./test soak: random faults for as long as asked.
+// The entry point of ./test soak, which injects random faults for the requested duration.
 return await SoakCommand.RunAsync(args);

@@ -3,7 +3,7 @@ using Xunit.v3;
 
 namespace AspireElection.Stores.Tests;
 
-/// <summary>Skips tests on other systems than Linux.</summary>
+/// <summary>Skips tests on operating systems other than Linux.</summary>
 [AttributeUsage(AttributeTargets.Assembly)]
 internal sealed class LinuxOnlyAttribute : BeforeAfterTestAttribute
 {

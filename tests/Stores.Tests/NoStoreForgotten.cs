@@ -6,19 +6,21 @@ using AspireElection.Tests.Core;
 
 namespace AspireElection;
 
-/// <summary>A store without a subclass of the suite would be a store whose promises nobody checks.</summary>
+/// <summary>
+/// Ensures that every public store has a subclass of the conformance suite, so that its contract is tested.
+/// </summary>
 public sealed class NoStoreForgotten
 {
     private static readonly Assembly[] Suites = [typeof(InProcessConformance).Assembly, typeof(NoStoreForgotten).Assembly];
 
     [Fact]
-    public void Every_store_goes_through_the_conformance_suite()
+    public void Every_public_store_has_a_conformance_suite_subclass()
     {
-        // What the library wraps around a store for its own use (a rehearsal) promises nothing to anybody.
+        // Internal store wrappers, such as the one for warm-up, have no public contract.
         var stores = LibraryAssemblies.All.SelectMany(a => a.GetTypes())
             .Where(t => t is { IsInterface: false, IsAbstract: false, IsVisible: true } && t.IsAssignableTo(typeof(IElectionStore)))
             .ToHashSet();
-        // Made of the store in memory, for the tests of users.
+        // TestElection is a helper for users' tests that is built on the in-process store.
         stores.Remove(typeof(TestElection));
         var tested = Suites.SelectMany(a => a.GetTypes()).Where(t => !t.IsAbstract).Select(StoreOf).OfType<Type>();
         stores.ExceptWith(tested);

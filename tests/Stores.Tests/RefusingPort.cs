@@ -3,7 +3,10 @@ using System.Net.Sockets;
 
 namespace AspireElection.Stores.Tests;
 
-/// <summary>A loopback port that refuses connections. It is bound without listening, so that no concurrent test can start a server on it.</summary>
+/// <summary>
+/// A loopback port that refuses connections. It is bound without listening, so that no concurrent test can start a
+/// server on it.
+/// </summary>
 internal sealed class RefusingPort : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -2,11 +2,11 @@ using static AspireElection.Tests.Core.BlockedThread;
 
 namespace AspireElection.Conformance;
 
-/// <summary>No call returns to the caller's context.</summary>
+/// <summary>Synchronization context: no store call resumes on the caller's context.</summary>
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task A_blocked_UI_thread_can_wait_for_every_call()
+    public async Task Blocking_on_any_store_call_from_a_UI_thread_does_not_deadlock()
     {
         var store = await StoreAsync();
         var self = Self("node-1", "x");

@@ -1,10 +1,10 @@
 namespace AspireElection.Conformance;
 
-/// <summary>Renewal and release name one term, and touch no other.</summary>
+/// <summary>Term identity: a renewal or a release affects only the exact term that it names.</summary>
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task A_released_term_is_lost()
+    public async Task Renewing_a_released_term_returns_Lost()
     {
         var store = await StoreAsync();
         var grant = await Acquire(store, Stand("node-1"));
@@ -13,7 +13,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_term_that_never_was_is_lost_and_its_release_does_nothing()
+    public async Task Renewing_a_term_that_was_never_granted_returns_Lost_and_releasing_it_has_no_effect()
     {
         var store = await StoreAsync();
         var never = new Term(Election, new CandidateId("node-1", "never"), 7);
@@ -23,7 +23,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_older_term_of_the_same_candidate_can_neither_renew_nor_release_the_newer()
+    public async Task An_older_term_cannot_renew_or_release_a_newer_term_of_the_same_candidate()
     {
         var store = await StoreAsync();
         var candidacy = Stand("node-1");
@@ -40,7 +40,7 @@ public abstract partial class StoreConformance<TStore>
     [InlineData("node-2", "mine")]
     [InlineData("NODE-1", "mine")]
     [InlineData("node-1", "MINE")]
-    public async Task The_same_token_of_another_candidate_can_neither_renew_nor_release(string node, string incarnation)
+    public async Task Another_candidate_cannot_renew_or_release_the_lease_with_the_holders_token(string node, string incarnation)
     {
         var (one, two) = await TwoStoresAsync();
         var held = await Acquire(one, Stand("node-1", incarnation: "mine"));
@@ -56,7 +56,7 @@ public abstract partial class StoreConformance<TStore>
     [Theory]
     [InlineData(-1)]
     [InlineData(1)]
-    public async Task Another_token_of_the_holder_can_neither_renew_nor_release(int difference)
+    public async Task The_holder_cannot_renew_or_release_the_lease_with_a_different_token(int difference)
     {
         var store = await StoreAsync();
         var held = await Acquire(store, Stand("node-1"));
@@ -67,7 +67,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_second_release_does_not_free_the_seat_of_the_next()
+    public async Task Releasing_a_term_twice_does_not_release_the_successors_lease()
     {
         var (one, two) = await TwoStoresAsync();
         var first = await Acquire(one, Stand("node-1"));
@@ -78,7 +78,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_incarnation_reclaims_a_seat_whose_grant_never_reached_it_under_a_new_token()
+    public async Task An_incarnation_that_missed_its_grant_reacquires_the_lease_with_a_higher_token()
     {
         SkipUnless(ReclaimsOrphans, "an orphaned lease ends with its session or expires");
         var (one, two) = await TwoStoresAsync();

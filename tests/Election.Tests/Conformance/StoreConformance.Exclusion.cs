@@ -1,14 +1,14 @@
 namespace AspireElection.Conformance;
 
-/// <summary>One term at a time, for a lease and no longer.</summary>
+/// <summary>Mutual exclusion: only one term holds the lease at a time, and only until the lease expires.</summary>
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task A_store_names_its_kind_in_one_lower_case_word() =>
+    public async Task The_store_kind_is_a_single_lowercase_word() =>
         Assert.Matches("^[a-z]+$", (await StoreAsync()).Kind);
 
     [Fact]
-    public async Task A_free_seat_is_granted_at_once_and_anchored_at_the_request()
+    public async Task A_free_lease_is_granted_immediately_and_anchored_during_the_acquire_call()
     {
         var store = await StoreAsync();
         var candidacy = Stand("node-1");
@@ -20,13 +20,13 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_second_candidate_waits_while_the_leader_renews_and_until_the_end_of_its_last_renewal()
+    public async Task A_waiter_is_not_granted_the_lease_until_the_leaders_last_renewal_expires()
     {
         var (one, two) = await TwoStoresAsync();
         await RunUnlessStalledAsync(election => RenewsForAWhile(one, two, Lease * 2, election), "a renewal was delayed by a whole lease duration");
     }
 
-    /// <returns>False when the test itself was held up for a lease, so that its leader was silent.</returns>
+    /// <returns>False if the test process stalled for a whole lease duration, so the leader missed a renewal.</returns>
     private async Task<bool> RenewsForAWhile(IElectionStore one, IElectionStore two, TimeSpan lease, string election)
     {
         var leader = await Acquire(one, Stand("node-1", lease: lease, election: election));
@@ -48,7 +48,7 @@ public abstract partial class StoreConformance<TStore>
             }
 
             Assert.Equal(RenewAnswer.Renewed, answer);
-            Assert.False(both, "two hold the seat");
+            Assert.False(both, "Two candidates hold the lease.");
         }
 
         var next = await waiting.WaitAsync(Bound + lease);
@@ -58,7 +58,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_silent_leader_keeps_its_seat_for_the_lease_and_loses_it_then()
+    public async Task A_leader_that_stops_renewing_keeps_the_lease_until_it_expires_and_then_loses_it()
     {
         var (one, two) = await TwoStoresAsync();
         var silent = await Acquire(one, Stand("node-1", lease: Lease));
@@ -68,7 +68,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_term_cut_off_can_neither_renew_nor_release_its_successor()
+    public async Task An_expired_term_cannot_renew_or_release_the_successors_lease()
     {
         var (one, two) = await TwoStoresAsync();
         var silent = await Acquire(one, Stand("node-1", lease: Lease));
@@ -79,14 +79,14 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Two_incarnations_of_one_node_never_both_hold_the_seat()
+    public async Task Two_incarnations_of_one_node_never_hold_the_lease_at_the_same_time()
     {
         var (one, two) = await TwoStoresAsync();
         var first = await Acquire(one, Stand("node-1"));
         var second = Campaign(two, Stand("node-1", priority: 9));
         await UntilWaiting(1);
         Assert.Equal(RenewAnswer.Renewed, await Renew(one, first.Term));
-        Assert.False(second.IsCompleted, "two incarnations hold the seat");
+        Assert.False(second.IsCompleted, "Two incarnations hold the lease.");
         await Release(one, first.Term);
         var next = await second.WaitAsync(Bound);
         Assert.Equal(RenewAnswer.Lost, await Renew(one, first.Term));
@@ -94,7 +94,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Of_twenty_racing_candidates_one_is_granted_the_seat()
+    public async Task Exactly_one_of_twenty_racing_candidates_acquires_the_lease()
     {
         IElectionStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync(), await StoreAsync()];
         var start = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -110,7 +110,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Many_cycles_of_many_candidates_never_overlap_and_tokens_grow()
+    public async Task Terms_never_overlap_and_tokens_increase_when_candidates_repeatedly_compete()
     {
         IElectionStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
         var holders = 0;
@@ -122,7 +122,7 @@ public abstract partial class StoreConformance<TStore>
             {
                 var grant = await Campaign(store, Stand($"node-{n}", priority: cycle % 3));
                 Assert.Equal(1, Interlocked.Increment(ref holders));
-                Assert.True(grant.Term.Token > Interlocked.Exchange(ref last, grant.Term.Token), "a token did not grow");
+                Assert.True(grant.Term.Token > Interlocked.Exchange(ref last, grant.Term.Token), "The fencing token did not increase.");
                 Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant.Term));
                 Interlocked.Decrement(ref holders);
                 await Release(store, grant.Term);

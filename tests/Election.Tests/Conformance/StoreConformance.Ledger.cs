@@ -3,11 +3,14 @@ using AspireElection.Timing;
 
 namespace AspireElection.Conformance;
 
-/// <summary>What leaders write for their successors, behind the fence of the newest term that wrote.</summary>
+/// <summary>
+/// The ledger: key-value state and logs that leaders write for their successors. A write is fenced by the newest term
+/// that has written.
+/// </summary>
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task Everybody_reads_what_a_leader_wrote_by_prefix()
+    public async Task Any_client_can_read_a_leaders_writes_by_key_prefix()
     {
         var (one, two) = await TwoStoresAsync();
         var term = TermOf("node-1", 5);
@@ -20,7 +23,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Keys_values_and_prefixes_are_taken_literally()
+    public async Task Special_characters_in_keys_values_and_prefixes_are_treated_literally()
     {
         var store = await StoreAsync();
         var term = TermOf("node-1", 5);
@@ -35,7 +38,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Who_blocks_after_an_answer_holds_up_nobody_else()
+    public async Task A_caller_that_blocks_in_its_continuation_does_not_block_other_callers()
     {
         const int Callers = 6;
         var store = await StoreAsync();
@@ -54,7 +57,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_older_term_is_refused_once_a_newer_has_written_and_changes_nothing()
+    public async Task Writes_of_an_older_term_are_rejected_without_effect_once_a_newer_term_has_written()
     {
         var (one, two) = await TwoStoresAsync();
         await Write(one, TermOf("node-1", 5), "key", "old");
@@ -70,7 +73,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_append_of_a_newer_term_fences_writes_as_well()
+    public async Task An_append_by_a_newer_term_fences_off_writes_and_appends_of_older_terms()
     {
         var (one, two) = await TwoStoresAsync();
         await Append(one, TermOf("node-1", 6), "log", "new", 9);
@@ -79,7 +82,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_equal_token_of_another_holder_is_refused()
+    public async Task A_write_with_the_current_token_from_a_different_candidate_is_rejected()
     {
         var (one, two) = await TwoStoresAsync();
         await Write(one, TermOf("node-1", 5), "key", "mine");
@@ -91,7 +94,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_successor_reads_all_and_replaces_what_it_writes()
+    public async Task A_successor_keeps_earlier_values_and_replaces_only_the_keys_that_it_writes()
     {
         var (one, two) = await TwoStoresAsync();
         await Write(one, TermOf("node-1", 5), "kept", "1");
@@ -103,7 +106,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_log_keeps_its_newest_entries_oldest_first_over_terms()
+    public async Task A_log_retains_its_newest_entries_in_append_order_across_terms()
     {
         var (one, two) = await TwoStoresAsync();
         Assert.Empty(await ReadLog(one));
@@ -117,7 +120,7 @@ public abstract partial class StoreConformance<TStore>
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]
-    public async Task An_append_that_would_keep_nothing_is_refused_and_changes_nothing(int keep)
+    public async Task An_append_with_a_retention_count_below_one_throws_and_leaves_the_log_unchanged(int keep)
     {
         var store = await StoreAsync();
         var term = await GrantedAsync(store, TermOf("node-1", 5));
@@ -129,7 +132,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Writes_of_one_term_at_the_same_time_are_all_kept()
+    public async Task Concurrent_writes_of_one_term_are_all_stored()
     {
         var store = await StoreAsync();
         var term = TermOf("node-1", 5);
@@ -140,7 +143,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_stale_writer_that_races_with_its_successor_never_has_the_last_word()
+    public async Task A_stale_writer_that_races_with_its_successor_never_overwrites_the_successors_value()
     {
         var (one, two) = await TwoStoresAsync();
         for (var round = 1; round <= 10; round++)
@@ -156,7 +159,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_write_that_was_not_refused_is_there_for_the_successor_that_races_with_it()
+    public async Task An_acknowledged_write_is_visible_to_a_successor_that_races_with_it()
     {
         var (one, two) = await TwoStoresAsync();
         for (var round = 1; round <= 10; round++)
@@ -172,13 +175,13 @@ public abstract partial class StoreConformance<TStore>
             await begun.Task.WaitAsync(Bound);
             await Write(two, next, "other", "x");
             await writing.WaitAsync(Bound);
-            // A write that was overtaken in the middle may be there as well, although it was refused.
+            // A write that was in flight when the successor fenced it off may be stored even though it was rejected.
             Assert.InRange(int.Parse((await Read(two, "key"))["key"], CultureInfo.InvariantCulture), confirmed, confirmed + 1);
         }
     }
 
     [Fact]
-    public async Task The_ledger_of_one_election_is_not_that_of_another()
+    public async Task Each_election_has_a_separate_ledger_and_fence()
     {
         var store = await StoreAsync();
         await Write(store, TermOf("node-1", 9), "key", "x");
@@ -189,7 +192,7 @@ public abstract partial class StoreConformance<TStore>
         Assert.Equal([new("key", "x")], await Read(store, string.Empty));
     }
 
-    /// <summary>Writes 0, 1, 2, … under a term until it is refused.</summary>
+    /// <summary>Writes 0, 1, 2 and so on with the given term until the store rejects the term as stale.</summary>
     private Task WriteUntilRefused(IElectionStore store, Term term, Action<int> confirmed) => Task.Run(async () =>
     {
         var end = Clock.After(Bound);

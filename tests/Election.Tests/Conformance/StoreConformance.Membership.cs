@@ -1,13 +1,13 @@
 namespace AspireElection.Conformance;
 
-/// <summary>Who takes part.</summary>
+/// <summary>Membership: heartbeats, the member list, and the removal of members.</summary>
 public abstract partial class StoreConformance<TStore>
 {
-    /// <summary>Long enough that a heartbeat just sent is not stale on a busy machine.</summary>
+    /// <summary>A timeout long enough that a heartbeat that was just sent is not stale on a busy machine.</summary>
     private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public async Task Members_are_seen_by_all_and_ordered_by_priority_then_node_then_incarnation()
+    public async Task All_clients_list_members_ordered_by_priority_then_node_id_then_incarnation()
     {
         var (one, two) = await TwoStoresAsync();
         await Heartbeat(one, Self("node-b", "x"));
@@ -21,7 +21,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_member_is_kept_as_it_last_said_with_the_times_of_the_store()
+    public async Task A_heartbeat_updates_the_member_and_takes_its_timestamps_from_the_store_clock()
     {
         var (one, two) = await TwoStoresAsync();
         var self = Self("node-1", "x") with { Joined = DateTimeOffset.MaxValue, LastHeartbeat = DateTimeOffset.MaxValue };
@@ -31,13 +31,13 @@ public abstract partial class StoreConformance<TStore>
 
         var changed = self with { Role = Role.Leader, Priority = -3, Address = null, Term = 1L << 52 };
         await Until(async () => Assert.Single(await Heartbeat(one, changed)).LastHeartbeat > joined.LastHeartbeat,
-            "a heartbeat has a later time than the one before");
+            "a heartbeat has a later timestamp than the previous one");
         var seen = Assert.Single(await List(two));
         Assert.Equal(changed with { Joined = joined.Joined, LastHeartbeat = seen.LastHeartbeat }, seen);
     }
 
     [Fact]
-    public async Task Who_leaves_is_off_the_list_and_its_other_incarnation_is_not()
+    public async Task Leaving_removes_only_that_incarnation_from_the_member_list()
     {
         var (one, two) = await TwoStoresAsync();
         await Heartbeat(one, Self("node-1", "old"));
@@ -49,25 +49,25 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Silent_members_are_removed_and_others_are_not()
+    public async Task Removing_stale_members_removes_only_those_whose_heartbeat_timed_out()
     {
         var (one, two) = await TwoStoresAsync();
-        await Heartbeat(one, Self("node-1", "silent"));
+        await Heartbeat(one, Self("node-1", "stale"));
         Assert.Equal(0, await RemoveStale(two, TimeSpan.FromMinutes(1)));
         var removed = 0;
         await Until(async () =>
         {
             await Heartbeat(two, Self("node-2", "alive"));
             return (removed += await RemoveStale(two, NodeTimeout)) > 0;
-        }, "the silent member is removed");
+        }, "the stale member is removed");
         Assert.Equal(1, removed);
         Assert.Equal("alive", Assert.Single(await List(one)).Id.Incarnation);
-        await Heartbeat(one, Self("node-1", "silent"));
+        await Heartbeat(one, Self("node-1", "stale"));
         Assert.Equal(2, (await List(two)).Count);
     }
 
     [Fact]
-    public async Task Members_of_one_election_are_not_members_of_another()
+    public async Task Each_election_has_a_separate_member_list()
     {
         var store = await StoreAsync();
         await Heartbeat(store, Self("node-1", "x"));

@@ -1,11 +1,11 @@
 namespace AspireElection.Conformance;
 
-/// <summary>Every allowed name works, and elections keep apart.</summary>
+/// <summary>Names: every valid name works, and elections with similar names are isolated from each other.</summary>
 public abstract partial class StoreConformance<TStore>
 {
     [Theory]
     [MemberData(nameof(OddNames.All), MemberType = typeof(OddNames))]
-    public async Task An_election_and_a_node_may_have_any_allowed_name(string name)
+    public async Task Any_valid_name_works_as_an_election_name_and_as_a_node_id(string name)
     {
         var (one, two) = await TwoStoresAsync();
         var leader = await Acquire(one, Stand(name, election: name));
@@ -27,7 +27,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Elections_do_not_disturb_each_other()
+    public async Task Elections_with_similar_names_do_not_affect_each_other()
     {
         var (one, two) = await TwoStoresAsync();
         string[] names = [Election, Election.ToUpperInvariant(), Election + ".", Election + "-2", Election + "_"];
@@ -45,7 +45,9 @@ public abstract partial class StoreConformance<TStore>
     }
 }
 
-/// <summary>Names within <c>A-Z a-z 0-9 . _ -</c> that a path, a key or an identifier may trip over.</summary>
+/// <summary>
+/// Valid names (<c>A-Z a-z 0-9 . _ -</c>) that could cause problems in a path, a key or an identifier.
+/// </summary>
 public static class OddNames
 {
     public static TheoryData<string> All => new(

@@ -1,10 +1,13 @@
 namespace AspireElection.Conformance;
 
-/// <summary>What an observer is told: the seat as it is, then its changes, the newest always.</summary>
+/// <summary>
+/// Observation: an observer receives the current state of the lease and then its changes. It may miss intermediate
+/// states, but never the latest one.
+/// </summary>
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task An_observer_is_told_the_present_state_then_release_and_next_leader()
+    public async Task An_observer_receives_the_current_state_then_the_release_and_the_next_leader()
     {
         var (one, two) = await TwoStoresAsync();
         var watching = Watch(two);
@@ -22,7 +25,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_sighting_tells_who_leads_and_until_when_it_may()
+    public async Task A_sighting_reports_the_leader_and_the_expiry_of_its_lease()
     {
         var (one, two) = await TwoStoresAsync();
         var candidacy = Stand("node-1");
@@ -40,7 +43,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_renewal_moves_the_end_that_a_new_observer_is_told()
+    public async Task A_new_observer_sees_the_extended_expiry_after_a_renewal()
     {
         var (one, two) = await TwoStoresAsync();
         var grant = await Acquire(one, Stand("node-1", lease: RenewsForLonger ? LongLease / 2 : LongLease));
@@ -51,7 +54,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_observer_is_told_who_took_over_from_a_silent_leader()
+    public async Task An_observer_is_notified_of_the_successor_after_a_lease_expires()
     {
         var (one, two) = await TwoStoresAsync();
         var silent = await Acquire(one, Stand("node-1", lease: Lease));
@@ -65,7 +68,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_slow_observer_holds_up_nobody_and_is_told_the_newest_state()
+    public async Task A_slow_observer_does_not_block_the_store_and_receives_the_latest_state()
     {
         var (one, two) = await TwoStoresAsync();
         await using var slow = two.ObserveAsync(Election, Ending).GetAsyncEnumerator();
@@ -75,13 +78,13 @@ public abstract partial class StoreConformance<TStore>
         var last = await Acquire(one, Stand("node-2"));
         for (var read = 0; slow.Current.Leader?.Term != last.Term.Token; read++)
         {
-            Assert.True(read < 100, "the queue of a slow observer is not bounded");
+            Assert.True(read < 100, "The notification queue of a slow observer is unbounded.");
             Assert.True(await slow.MoveNextAsync().AsTask().WaitAsync(Bound));
         }
     }
 
     [Fact]
-    public async Task Observing_ends_when_it_is_cancelled()
+    public async Task Canceling_the_token_ends_the_observation()
     {
         var store = await StoreAsync();
         using var cancelling = new CancellationTokenSource();
@@ -91,11 +94,11 @@ public abstract partial class StoreConformance<TStore>
         await cancelling.CancelAsync();
         try
         {
-            Assert.False(await next.WaitAsync(Bound), "it was told something after the end");
+            Assert.False(await next.WaitAsync(Bound), "The observer received a notification after cancellation.");
         }
         catch (OperationCanceledException)
         {
-            // As good an end as the other.
+            // The enumeration may either complete or throw on cancellation.
         }
     }
 
@@ -111,7 +114,9 @@ public abstract partial class StoreConformance<TStore>
 
         public Task<(Sighting Sighting, long HeardAt)> FirstAsync() => UntilAsync(_ => true);
 
-        /// <summary>The next sighting that fits; what was heard before it is passed over.</summary>
+        /// <summary>
+        /// Waits for the next sighting that matches the predicate, and skips the sightings before it.
+        /// </summary>
         public async Task<(Sighting Sighting, long HeardAt)> UntilAsync(Func<Sighting, bool> fits)
         {
             (Sighting, long) found = default;
@@ -130,7 +135,7 @@ public abstract partial class StoreConformance<TStore>
                 }
 
                 return false;
-            }, "the observer is told");
+            }, "the observer receives the expected sighting");
             return found;
         }
 

@@ -1,10 +1,13 @@
 namespace AspireElection.Conformance;
 
-/// <summary>Tokens grow, also over a store that lost its data; and a seat known to be held is not taken.</summary>
+/// <summary>
+/// Fencing tokens and data loss: tokens increase even if the store loses its data, and a candidate does not acquire a
+/// lease that it knows is still held.
+/// </summary>
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task Tokens_grow_from_term_to_term()
+    public async Task Tokens_increase_from_term_to_term()
     {
         var (one, two) = await TwoStoresAsync();
         var last = 0L;
@@ -19,7 +22,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_token_is_above_the_highest_that_the_candidate_has_seen_and_the_next_above_that()
+    public async Task A_token_exceeds_the_highest_token_the_candidate_has_seen_and_so_do_later_tokens()
     {
         var (one, two) = await TwoStoresAsync();
         var remembering = Stand("node-1");
@@ -29,11 +32,11 @@ public abstract partial class StoreConformance<TStore>
         Assert.InRange(first.Term.Token, seen + 1, FencingToken.Max);
         await Release(one, first.Term);
         var second = await Acquire(two, Stand("node-2"));
-        Assert.True(second.Term.Token > first.Term.Token, "a candidate without memory was given an old token");
+        Assert.True(second.Term.Token > first.Term.Token, "A candidate that had seen no token was granted a stale one.");
     }
 
     [Fact]
-    public async Task Tokens_grow_over_a_store_that_lost_its_data()
+    public async Task Tokens_keep_increasing_after_the_store_loses_its_data()
     {
         SkipUnless(Wipe is not null, "it cannot lose its data");
         var before = await Acquire(await StoreAsync(), Stand("node-1"));
@@ -48,14 +51,15 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_term_from_before_the_loss_of_all_data_is_lost_once_the_next_has_begun()
+    public async Task A_term_from_before_a_data_loss_cannot_renew_once_a_new_term_has_started()
     {
         SkipUnless(Wipe is not null, "it cannot lose its data");
         var (one, two) = await TwoStoresAsync();
         var before = await Acquire(one, Stand("node-1"));
         await Wipe!();
         var after = await Acquire(two, Stand("node-2"));
-        // The line of the old leader may be broken by the loss: unknown is no renewal either.
+        // The data loss may have broken the old leader's connection. An unknown outcome is acceptable, because it does
+        // not count as a renewal.
         try
         {
             Assert.Equal(RenewAnswer.Lost, await Renew(one, before.Term));
@@ -63,14 +67,14 @@ public abstract partial class StoreConformance<TStore>
         }
         catch (StoreUnavailableException)
         {
-            // The store says that it cannot tell.
+            // The store reports that the outcome is unknown.
         }
 
         Assert.Equal(RenewAnswer.Renewed, await Renew(two, after.Term));
     }
 
     [Fact]
-    public async Task A_seat_known_to_be_held_is_not_taken_before_its_end_from_a_store_that_lost_its_data()
+    public async Task After_a_data_loss_a_candidate_waits_until_the_lease_that_it_observed_expires()
     {
         SkipUnless(Wipe is not null, "it cannot lose its data");
         var held = await Acquire(await StoreAsync(), Stand("node-1"));
@@ -85,7 +89,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task The_release_of_a_later_term_says_nothing_of_one_that_the_store_has_lost()
+    public async Task After_a_data_loss_releasing_a_later_term_does_not_end_the_wait_for_the_lost_lease()
     {
         SkipUnless(Wipe is not null, "it cannot lose its data");
         var held = await Acquire(await StoreAsync(), Stand("node-1"));
@@ -94,7 +98,7 @@ public abstract partial class StoreConformance<TStore>
         var end = Clock.GetTimestamp() + Ticks(Lease);
         knowing.Saw(new Sighting(LeaderOf(held), end));
         var store = await StoreAsync();
-        // A newcomer, who knows nothing.
+        // This candidate never observed the lost term, so it acquires the lease immediately.
         var newcomer = await Acquire(store, Stand("node-2"));
         knowing.Saw(new Sighting(LeaderOf(newcomer), end));
         await Release(store, newcomer.Term);
@@ -103,7 +107,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_seat_known_to_be_held_is_taken_at_once_when_the_store_shows_its_release()
+    public async Task A_lease_observed_as_held_is_acquired_immediately_once_the_store_shows_its_release()
     {
         var (one, two) = await TwoStoresAsync();
         var held = await Acquire(one, Stand("node-1"));
@@ -116,7 +120,7 @@ public abstract partial class StoreConformance<TStore>
     private static Leader LeaderOf(Grant grant) => new(
         grant.Term.Candidate.NodeId, grant.Term.Candidate.Incarnation, null, grant.Term.Token, DateTimeOffset.UnixEpoch);
 
-    /// <summary>A token above everything that a clock could give today.</summary>
+    /// <summary>Returns a token higher than any token that could be derived from the clock today.</summary>
     private static long TokenOfTomorrow() =>
         (DateTime.UtcNow.Date.AddDays(2) - DateTime.UnixEpoch).Ticks / 10;
 }

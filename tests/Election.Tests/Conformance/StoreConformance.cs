@@ -3,53 +3,61 @@ using AspireElection.Timing;
 namespace AspireElection.Conformance;
 
 /// <summary>
-/// What every store keeps, whatever it is made of. A subclass says how to reach the store and what it can do; each
-/// fact runs in an election of its own.
+/// The contract that every store must satisfy. A subclass connects to the store and declares its capabilities. Each
+/// test runs in a separate election.
 /// </summary>
-/// <typeparam name="TStore">The store; a convention test finds stores that have no subclass.</typeparam>
+/// <typeparam name="TStore">
+/// The store under test. A convention test fails for any store that has no subclass.
+/// </typeparam>
 public abstract partial class StoreConformance<TStore> : StoreFacts
     where TStore : IElectionStore
 {
-    /// <summary>A new client of the same store: several clients stand for several processes.</summary>
+    /// <summary>Creates a new client of the same backing store. Each client simulates a separate process.</summary>
     protected abstract Task<TStore> CreateStoreAsync();
 
-    /// <summary>How many candidates stand in line now, over all clients, as the store itself shows it.</summary>
+    /// <summary>
+    /// Returns the number of candidates that the store currently has in its wait queue, across all clients.
+    /// </summary>
     protected abstract Task<int> CountWaitingAsync(string election);
 
     /// <summary>
-    /// Loses all data and whatever the store knows of its clients, as a restart into an empty state does; null where it
-    /// cannot lose them.
+    /// Erases all data and client state, like a restart without persistence. Null if the store cannot lose its data.
     /// </summary>
     protected virtual Func<Task>? Wipe => null;
 
-    /// <summary>A release goes to the waiter of the highest priority.</summary>
+    /// <summary>Whether a released lease goes to the waiter with the highest priority.</summary>
     protected virtual bool OrdersByPriority => true;
 
-    /// <summary>Whether a renewal may be for longer than the grant was; nobody asks for that.</summary>
+    /// <summary>
+    /// Whether a renewal can use a longer lease duration than the original grant. The library never requests this.
+    /// </summary>
     protected virtual bool RenewsForLonger => true;
 
-    /// <summary>Among equal priorities the lower node id is next; otherwise who came first.</summary>
+    /// <summary>Whether waiters with equal priority are ordered by ascending node id rather than by arrival.</summary>
     protected virtual bool OrdersEqualsByNodeId => true;
 
-    /// <summary>An incarnation that lost the answer to its acquire gets its seat back under a new token.</summary>
+    /// <summary>
+    /// Whether an incarnation that missed the response to its acquire request can reacquire the lease with a new token.
+    /// </summary>
     protected virtual bool ReclaimsOrphans => true;
 
     /// <summary>
-    /// A term that may write. Most ledgers take any that is not older than what was written; one that takes the writes of the
-    /// present leader alone makes a term that was granted of each that a fact invents, in the same order.
+    /// Maps a term that a test made up to a term that can write to the ledger. Most ledgers accept any term that is not
+    /// older than the last writer, so the default returns it unchanged. If a ledger accepts writes only from the
+    /// current leader, override this to acquire a real term for each made-up term, in the same order.
     /// </summary>
     protected virtual ValueTask<Term> GrantedAsync(IElectionStore store, Term invented) => ValueTask.FromResult(invented);
 
-    /// <summary>The lease of facts that wait for its end.</summary>
+    /// <summary>The lease duration for tests that wait for a lease to expire.</summary>
     protected virtual TimeSpan Lease => TimeSpan.FromSeconds(1);
 
-    /// <summary>For how long a released seat is kept for its successor.</summary>
+    /// <summary>How long a released lease is reserved for the next candidate.</summary>
     protected virtual TimeSpan Turn => TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How much earlier than the lease the store's own clock may end it.</summary>
+    /// <summary>How much earlier than its nominal expiry a lease may expire on the store's clock.</summary>
     protected virtual TimeSpan Precision => TimeSpan.FromMilliseconds(2);
 
-    /// <summary>A client that is disposed at the end of the fact.</summary>
+    /// <summary>Creates a store client that is disposed at the end of the test.</summary>
     protected async Task<IElectionStore> StoreAsync() => Keep(await CreateStoreAsync().WaitAsync(Bound));
 
     protected async Task<(IElectionStore, IElectionStore)> TwoStoresAsync() => (await StoreAsync(), await StoreAsync());
@@ -61,18 +69,22 @@ public abstract partial class StoreConformance<TStore> : StoreFacts
         await store.ReleaseAsync(term, Ending).AsTask().WaitAsync(Bound);
 
     protected Task UntilWaiting(int count, string? election = null) =>
-        Until(async () => await CountWaitingAsync(election ?? Election) == count, $"{count} candidates stand in line");
+        Until(async () => await CountWaitingAsync(election ?? Election) == count, $"{count} candidates are in the wait queue");
 
     protected long Ticks(TimeSpan duration) => duration.ToTicksOf(Clock);
 
-    /// <summary>Not before <paramref name="timestamp"/>, but for what the store's own clock rounds away.</summary>
+    /// <summary>
+    /// Asserts that <paramref name="actual"/> is not earlier than <paramref name="timestamp"/>, allowing for rounding
+    /// by the store's clock.
+    /// </summary>
     protected void NotBefore(long timestamp, long actual) =>
         Assert.True(actual >= timestamp - Ticks(Precision),
             $"{TimeSpan.FromSeconds((double)(timestamp - actual) / Clock.TimestampFrequency).TotalMilliseconds} ms too early");
 
     /// <summary>
-    /// Runs a scenario whose outcome is undefined if the process stalls, because a lease or a reservation then expires legitimately.
-    /// A stalled run is reported as skipped. Only <c>./test all</c> repeats it, and fails if no run is free of stalls.
+    /// Runs a scenario whose outcome is undefined if the process stalls, because a lease or a reservation then expires
+    /// legitimately. A stalled run is reported as skipped. Only <c>./test all</c> repeats it, and fails if no run is
+    /// free of stalls.
     /// </summary>
     /// <param name="scenario">Takes an election name. Returns false if it measured a stall.</param>
     /// <param name="stall">Describes the stall.</param>

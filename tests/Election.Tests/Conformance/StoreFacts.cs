@@ -2,13 +2,20 @@ using AspireElection.Timing;
 
 namespace AspireElection.Conformance;
 
-/// <summary>What facts about any store have in common: an election of their own, who stands in it, and what ends with them.</summary>
+/// <summary>
+/// Base class for store tests. Provides a separate election for each test, helpers that create candidacies and acquire
+/// leases, and cleanup at the end of the test.
+/// </summary>
 public abstract class StoreFacts(string? election = null) : IAsyncLifetime
 {
-    /// <summary>Within this time a thing happens that does not wait for a lease, on a busy machine.</summary>
+    /// <summary>
+    /// The timeout for operations that do not wait for a lease to expire. It allows for a busy machine.
+    /// </summary>
     protected static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
 
-    /// <summary>The lease of facts in which nothing may wait for its end: far above <see cref="Bound"/>.</summary>
+    /// <summary>
+    /// The lease duration for tests in which no lease may expire. It is much longer than <see cref="Bound"/>.
+    /// </summary>
     protected static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
 
     private readonly List<IAsyncDisposable> _kept = [];
@@ -16,10 +23,10 @@ public abstract class StoreFacts(string? election = null) : IAsyncLifetime
 
     protected static TimeProvider Clock => BootClock.Instance;
 
-    /// <summary>The election of this fact.</summary>
+    /// <summary>The name of this test's election.</summary>
     protected string Election { get; } = election ?? $"fact-{Guid.NewGuid():N}";
 
-    /// <summary>Cancelled at the end of the fact.</summary>
+    /// <summary>A token that is canceled at the end of the test.</summary>
     protected CancellationToken Ending => _ending.Token;
 
     public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -32,7 +39,7 @@ public abstract class StoreFacts(string? election = null) : IAsyncLifetime
         _ending.Dispose();
     }
 
-    /// <summary>It is disposed at the end of the fact.</summary>
+    /// <summary>Registers a resource for disposal at the end of the test, and returns it.</summary>
     protected T Keep<T>(T kept)
         where T : IAsyncDisposable
     {
@@ -44,14 +51,19 @@ public abstract class StoreFacts(string? election = null) : IAsyncLifetime
         string node, TimeSpan? lease = null, int priority = 0, Action? renewNow = null, string? election = null, string? incarnation = null) =>
         new(election ?? Election, new CandidateId(node, incarnation ?? Guid.NewGuid().ToString("N")), lease ?? LongLease, priority, $"http://127.0.0.1/{node}", renewNow);
 
-    /// <summary>Stands in line without waiting for the seat; leaves the line at the end of the fact at the latest.</summary>
+    /// <summary>
+    /// Starts to acquire the lease, without a timeout. The campaign is canceled at the end of the test.
+    /// </summary>
     protected Task<Grant> Campaign(IElectionStore store, Candidacy candidacy) => store.AcquireAsync(candidacy, Ending).AsTask();
 
-    /// <summary>Takes a seat that is free or soon will be.</summary>
+    /// <summary>Acquires a lease that is free or about to expire, and fails on timeout.</summary>
     protected Task<Grant> Acquire(IElectionStore store, Candidacy candidacy) =>
         Campaign(store, candidacy).WaitAsync(candidacy.LeaseDuration < Bound ? Bound + candidacy.LeaseDuration * 2 : Bound);
 
-    /// <summary>As a candidate does: stands anew while the store is not there, or says so in these words.</summary>
+    /// <summary>
+    /// Acquires the lease like a real candidate: retries with a new candidacy while the store is unavailable. Only
+    /// errors whose message contains <paramref name="away"/> are retried.
+    /// </summary>
     protected async Task<Grant> AcquireOnceBack(IElectionStore store, Func<Candidacy> stand, string away = "")
     {
         Grant? grant = null;
@@ -68,11 +80,11 @@ public abstract class StoreFacts(string? election = null) : IAsyncLifetime
                     return false;
                 }
             },
-            "the seat is granted", within: Bound * 1.5);
+            "the lease is granted", within: Bound * 1.5);
         return grant!;
     }
 
-    /// <summary>Renews a term; null while the store cannot tell.</summary>
+    /// <summary>Renews a term. Returns null if the store is unavailable.</summary>
     protected async Task<RenewAnswer?> TryRenewAsync(IElectionStore store, Term term)
     {
         try

@@ -4,7 +4,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
-/// <summary>Several stores on one folder are to each other as several processes are.</summary>
+/// <summary>
+/// Runs the conformance suite on the file store. Several stores that share a folder behave like several processes.
+/// </summary>
 public sealed class FileConformance : StoreConformance<FileStore>
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("file-store-").FullName;
@@ -26,13 +28,14 @@ public sealed class FileConformance : StoreConformance<FileStore>
     {
         if (OperatingSystem.IsWindows())
         {
-            // Windows does not rename a directory that is watched or contains an open file, and waiters keep their files open.
+            // Windows does not rename a directory that is watched or contains an open file, and waiters keep their
+            // files open.
             foreach (var file in Directory.GetFiles(_directory, "*", SearchOption.AllDirectories).Where(f => Path.GetExtension(f) != WaitingLine.Extension))
                 SharedFile.Delete(file);
             return Task.CompletedTask;
         }
 
-        // In one step: who waits puts its file into the folder again at once.
+        // Remove the folder atomically, because a waiter immediately re-creates its file in it.
         Directory.Move(Path.Combine(_directory, "aspire-election"), Path.Combine(_directory, $"wiped-{++_wipes}"));
         return Task.CompletedTask;
     }

@@ -4,18 +4,18 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
-/// <summary>What is peculiar to a store in a folder.</summary>
+/// <summary>Tests behavior that is specific to the file store.</summary>
 public sealed class FileStoreTests : FolderFixture
 {
     [Fact]
-    public async Task Clocks_of_processes_need_not_agree()
+    public async Task Leases_and_tokens_are_correct_when_the_clocks_of_processes_disagree()
     {
         var (ahead, behind) = (new OffsetClock(TimeSpan.FromDays(9), TimeSpan.FromHours(5)), new OffsetClock(default, -TimeSpan.FromHours(5)));
         var (one, two) = (NewStore(ahead), NewStore(behind));
         var sent = BootClock.Instance.GetTimestamp();
         var first = await Campaign(one, Stand("node-1", lease: TimeSpan.FromSeconds(0.5))).WaitAsync(Bound);
         var second = await Campaign(two, Stand("node-2", lease: TimeSpan.FromSeconds(0.5))).WaitAsync(Bound);
-        Assert.True(BootClock.Instance.GetElapsedTime(sent) >= TimeSpan.FromSeconds(0.5), "a wall clock decided");
+        Assert.True(BootClock.Instance.GetElapsedTime(sent) >= TimeSpan.FromSeconds(0.5), "The lease expired early, so its expiry depends on a wall clock.");
         Assert.True(second.Term.Token > first.Term.Token);
         var third = await Campaign(one, Stand("node-3", lease: TimeSpan.FromSeconds(0.5))).WaitAsync(Bound);
         Assert.True(third.Term.Token > second.Term.Token);
@@ -26,7 +26,7 @@ public sealed class FileStoreTests : FolderFixture
     [InlineData("{\"version\":1,\"tok")]
     [InlineData("{}")]
     [InlineData("null")]
-    public async Task What_a_dead_creator_left_keeps_the_seat_for_one_lease(string left)
+    public async Task An_incomplete_term_file_of_a_crashed_process_blocks_acquisition_for_one_lease_duration(string left)
     {
         Directory.CreateDirectory(SeatFolder);
         File.WriteAllText(TermFile(7), left);
@@ -36,7 +36,7 @@ public sealed class FileStoreTests : FolderFixture
         Assert.True(File.Exists(TermFile(8)));
     }
 
-    /// <summary>The type is injected: no such file system can be mounted here.</summary>
+    /// <summary>The file system type is injected, because the tests cannot mount a network file system.</summary>
     [Theory]
     [InlineData("nfs", true)]
     [InlineData("nfs4", true)]
@@ -45,7 +45,7 @@ public sealed class FileStoreTests : FolderFixture
     [InlineData("ext3", false)]
     [InlineData("overlayfs", false)]
     [InlineData("", false)]
-    public void A_folder_of_another_machine_is_refused_by_its_type(string type, bool refused)
+    public void A_folder_on_a_network_file_system_is_rejected(string type, bool refused)
     {
         var folder = new StoreFolder(Folder, BootClock.Instance) { TypeOf = _ => type };
         var trouble = Record.Exception(() => folder.Use(() => true));
@@ -55,7 +55,7 @@ public sealed class FileStoreTests : FolderFixture
 
     [Fact]
     [UnsupportedOSPlatform("windows")]
-    public void The_default_folder_is_this_users_alone()
+    public void The_default_folder_is_private_to_the_user_and_must_not_be_a_symbolic_link()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no Unix file modes.");
         var own = Path.Combine(Folder, "own");
@@ -69,18 +69,18 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public void A_default_folder_owned_by_another_user_is_refused()
+    public void A_default_folder_owned_by_another_user_is_rejected()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && !Environment.IsPrivilegedProcess, "Requires Linux and a user other than root.");
         Assert.Contains("belongs to another user", Assert.Throws<StoreUnavailableException>(() => OwnFolder.Ensure("/usr")).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_hand_over_is_told_and_not_found_by_looking()
+    public async Task A_waiter_is_notified_of_a_release_without_polling()
     {
         var (one, two) = (NewStore(), NewStore());
         var leader = await Campaign(one, Stand("node-1", lease: TimeSpan.FromSeconds(3600))).WaitAsync(Bound);
-        // It looks again after minutes only: what it knows in time it was told.
+        // With this lease duration the waiter polls only after minutes, so a timely grant proves that it was notified.
         var waiting = Campaign(two, Stand("node-2", lease: TimeSpan.FromSeconds(3600)));
         await UntilWaiting(1);
         await one.ReleaseAsync(leader.Term, default);
@@ -88,7 +88,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_dead_waiter_is_passed_over_and_forgotten()
+    public async Task A_dead_waiter_is_skipped_and_its_file_is_deleted()
     {
         var store = NewStore();
         var leader = await Campaign(store, Stand("node-1")).WaitAsync(Bound);
@@ -104,7 +104,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_waiter_that_hangs_costs_the_others_one_turn()
+    public async Task A_hung_waiter_delays_the_next_waiter_by_one_reservation()
     {
         var store = NewStore();
         var leader = await Campaign(store, Stand("node-1")).WaitAsync(Bound);
@@ -119,7 +119,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task Waiters_stand_in_line_again_after_the_folder_was_wiped_and_are_told_again()
+    public async Task A_waiter_rejoins_the_queue_after_the_folder_is_wiped_and_waits_for_the_lost_lease()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows cannot move a directory that contains an open file.");
         var store = NewStore();
@@ -132,7 +132,8 @@ public sealed class FileStoreTests : FolderFixture
         await UntilWaiting(1);
         Directory.Move(Layout.Root, Path.Combine(Folder, "wiped"));
         await UntilWaiting(1);
-        // It knows of the term that the folder lost, so the seat is taken by one that does not. That this one gives it back says nothing of the first.
+        // The waiter remembers the term that was lost with the folder, so a candidate that never saw that term acquires
+        // the lease. Its release does not prove that the lost term has ended.
         var end = Assert.Single(knowing.KnownTerms).EndsAt;
         var ignorant = await Campaign(store, Stand("node-3")).WaitAsync(Bound);
         Assert.False(waiting.IsCompleted);
@@ -141,7 +142,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_folder_that_cannot_be_made_is_named_in_one_line()
+    public async Task If_the_folder_cannot_be_created_calls_throw_a_single_line_error_with_its_path()
     {
         var file = Path.Combine(Folder, "file");
         File.WriteAllText(file, "no folder");
@@ -166,7 +167,7 @@ public sealed class FileStoreTests : FolderFixture
     [InlineData("../jobs")]
     [InlineData("a/b")]
     [InlineData("a~b")]
-    public async Task A_name_that_is_none_is_refused(string name)
+    public async Task An_invalid_election_name_or_node_id_throws_ArgumentException(string name)
     {
         var store = NewStore();
         await Assert.ThrowsAsync<ArgumentException>(() => store.ListAsync(name, default).AsTask());
@@ -175,7 +176,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public void Stores_of_one_process_share_one_watcher()
+    public void Stores_in_one_process_share_one_folder_watcher()
     {
         Directory.CreateDirectory(SeatFolder);
         var (one, two) = (FolderWatch.Rent(Layout.Seats), FolderWatch.Rent(Layout.Seats));
@@ -188,7 +189,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_disposed_store_ends_its_campaigns_and_leaves_the_line()
+    public async Task Disposing_the_store_fails_pending_acquires_and_removes_their_queue_entries()
     {
         await Campaign(NewStore(), Stand("node-1")).WaitAsync(Bound);
         var store = NewStore();

@@ -4,13 +4,17 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
-/// <summary>Waiting in a folder: by looking where nobody rings, in turn, and past processes that are stopped.</summary>
+/// <summary>
+/// Tests waiting in the file store: polling without a file watcher, queue order, and progress despite suspended
+/// processes.
+/// </summary>
 public sealed class FileWaitingTests : FolderFixture
 {
     [Fact]
-    public async Task Where_no_watcher_is_to_be_had_waiters_and_observers_find_by_looking()
+    public async Task Waiters_and_observers_fall_back_to_polling_when_no_file_watcher_is_available()
     {
-        // The folder is not there yet, as a system without free watchers: this watch of the process hears nothing.
+        // The folder does not exist yet, so the process-wide watch receives no events, as on a system that has run out
+        // of file watchers.
         var deaf = FolderWatch.Rent(Layout.Seats);
         try
         {
@@ -36,22 +40,24 @@ public sealed class FileWaitingTests : FolderFixture
     }
 
     [Fact]
-    public async Task At_an_expired_seat_the_second_in_line_waits_a_slot_for_the_first()
+    public async Task When_a_lease_expires_the_second_waiter_waits_one_time_slot_for_the_first()
     {
         var lease = TimeSpan.FromSeconds(1);
         var silent = await Campaign(NewStore(), Stand("node-1", lease: TimeSpan.FromSeconds(1)));
-        // First in line, alive by its lock, and stopped: it does not come.
+        // Simulates a suspended process at the head of the queue: its file lock shows that it is alive, but it never
+        // acquires the lease.
         using var first = new FileStream(
             Path.Combine(SeatFolder, "0000000000~node-0~0~1.1.waiter"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
         var second = await Campaign(NewStore(), Stand("node-2", lease: TimeSpan.FromSeconds(1))).WaitAsync(Bound);
         var slot = lease / 4 / 5;
-        Assert.True(second.AnchoredAt >= silent.AnchoredAt + (lease + slot).ToTicksOf(BootClock.Instance), "it did not wait for the first");
+        Assert.True(second.AnchoredAt >= silent.AnchoredAt + (lease + slot).ToTicksOf(BootClock.Instance), "The second waiter did not wait for the first.");
     }
 
     [Fact]
-    public async Task Its_own_record_that_was_written_late_into_an_emptied_folder_is_waited_out_like_any_other()
+    public async Task A_candidate_waits_for_expiry_of_its_own_record_that_was_written_late_to_a_wiped_folder()
     {
-        // As in history 66742: a renewal that the system held up came back above the term that was begun meanwhile.
+        // Reproduces history 66742: a renewal that the operating system delayed was written with a higher number than
+        // the term that had started in the meantime.
         var lease = TimeSpan.FromSeconds(1);
         var (one, two) = (NewStore(), NewStore());
         var old = Stand("node-1", lease: TimeSpan.FromSeconds(1));
@@ -62,11 +68,11 @@ public sealed class FileWaitingTests : FolderFixture
         var written = BootClock.Instance.GetTimestamp();
         await File.WriteAllTextAsync(TermFile(NumberOf(LastTerm()) + 2), heldUp.Replace("\"version\":1", "\"version\":2", StringComparison.Ordinal));
         var next = await Campaign(one, old).WaitAsync(Bound);
-        Assert.True(next.AnchoredAt >= written + lease.ToTicksOf(BootClock.Instance), "it took the seat beside its living holder");
+        Assert.True(next.AnchoredAt >= written + lease.ToTicksOf(BootClock.Instance), "The candidate acquired the lease while another node still held it.");
     }
 
     [Fact]
-    public async Task What_a_stopped_process_holds_open_keeps_nobody_from_renewing_joining_writing_or_taking_over()
+    public async Task Files_held_open_by_a_suspended_process_do_not_block_renewal_heartbeat_write_or_failover()
     {
         var (one, two) = (NewStore(), NewStore());
         var leader = await Campaign(one, Stand("node-1", lease: TimeSpan.FromSeconds(0.5)));
@@ -75,7 +81,8 @@ public sealed class FileWaitingTests : FolderFixture
         await one.WriteAsync(leader.Term, "key", "1", default);
         await one.RenewAsync(leader.Term, TimeSpan.FromSeconds(60), default);
 
-        // As the store opens them: a process may be stopped at any line while it reads or writes any of these.
+        // Open the files the same way as the store does. A process can be suspended at any point while it reads or
+        // writes one of them.
         var held = new List<FileStream>();
         foreach (var file in Directory.EnumerateFiles(Layout.Root, "*", SearchOption.AllDirectories))
             held.Add(new FileStream(file, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
@@ -95,7 +102,7 @@ public sealed class FileWaitingTests : FolderFixture
     [InlineData("jobs", "JOBS")]
     [InlineData("a.b", "A.b")]
     [InlineData("con", "CON")]
-    public void Names_that_differ_by_case_alone_are_different_files_where_the_file_system_does_not_tell_them_apart(string one, string other)
+    public void Names_that_differ_only_by_case_get_distinct_paths_on_a_case_insensitive_file_system(string one, string other)
     {
         foreach (var path in (Func<string, string>[])[Layout.SeatOf, Layout.MembersOf, Layout.LedgerOf])
             Assert.NotEqual(path(one), path(other), StringComparer.OrdinalIgnoreCase);
@@ -107,7 +114,7 @@ public sealed class FileWaitingTests : FolderFixture
     [InlineData("..")]
     [InlineData("jobs.term")]
     [InlineData("tmp")]
-    public void A_name_is_never_a_device_a_way_up_or_a_file_of_the_store(string name)
+    public void An_election_name_never_maps_to_a_device_a_parent_directory_or_a_store_file(string name)
     {
         var file = Path.GetFileName(Layout.SeatOf(name));
         Assert.StartsWith("e-", file, StringComparison.Ordinal);

@@ -4,7 +4,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
-/// <summary>A folder of its own for each test, and the paths in it.</summary>
+/// <summary>Base class that gives each test a separate temporary folder and exposes the store's paths in it.</summary>
 public abstract class FolderFixture() : StoreFacts("jobs")
 {
     protected string Folder { get; } = Directory.CreateTempSubdirectory("file-store-").FullName;
@@ -24,5 +24,5 @@ public abstract class FolderFixture() : StoreFacts("jobs")
     protected string TermFile(long number) => Path.Combine(SeatFolder, $"{number:D16}.term");
 
     protected Task UntilWaiting(int count) =>
-        Until(() => Directory.Exists(SeatFolder) && Directory.GetFiles(SeatFolder, "*.waiter").Length == count, $"{count} stand in line");
+        Until(() => Directory.Exists(SeatFolder) && Directory.GetFiles(SeatFolder, "*.waiter").Length == count, $"{count} candidates are in the wait queue");
 }

@@ -5,11 +5,13 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
-/// <summary>A folder that cannot be used, a disk that is full: said in one line, and nothing is left behind.</summary>
+/// <summary>
+/// Tests unusable folders and full disks: the store reports a single-line error and leaves no partial files behind.
+/// </summary>
 public sealed class FolderTroubleTests : FolderFixture
 {
     [Fact]
-    public void A_folder_that_this_user_may_not_write_is_named_in_one_line()
+    public void A_read_only_folder_causes_a_single_line_error_with_its_path()
     {
         var told = AsOrdinaryUser(() => NewStore().AcquireAsync(Stand("node-1"), default).AsTask().GetAwaiter().GetResult());
         Assert.Contains($"'{Layout.Root}' cannot be used", told.Message, StringComparison.Ordinal);
@@ -18,7 +20,7 @@ public sealed class FolderTroubleTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_leader_whose_folder_may_not_be_written_any_more_is_told_and_goes_on_when_it_may_again()
+    public async Task Renewal_fails_while_the_folder_is_read_only_and_succeeds_once_it_is_writable_again()
     {
         var store = NewStore();
         var grant = await Campaign(store, Stand("node-1"));
@@ -28,7 +30,7 @@ public sealed class FolderTroubleTests : FolderFixture
     }
 
     [Fact, IntegrationTier]
-    public async Task A_full_disk_is_told_leaves_nothing_behind_and_costs_a_leader_nothing_once_there_is_room()
+    public async Task A_full_disk_is_reported_leaves_no_partial_files_and_renewal_resumes_once_space_is_freed()
     {
         Assert.SkipUnless(
             OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess && Run("mount", "-t", "tmpfs", "-o", "size=128k", "none", Folder),
@@ -51,7 +53,7 @@ public sealed class FolderTroubleTests : FolderFixture
             }
 
             Assert.Empty(Directory.GetFiles(Path.Combine(Layout.Root, "tmp")));
-            // A newcomer of another election: what it could not write must not keep the seat.
+            // A candidate in another election fails to write its term file. The partial file must not block the lease.
             await Assert.ThrowsAsync<StoreUnavailableException>(() => store.AcquireAsync(
                 new Candidacy("other", new CandidateId("node-2", "x"), TimeSpan.FromMinutes(1)), default).AsTask());
             if (Directory.Exists(Layout.SeatOf("other")))
@@ -66,7 +68,7 @@ public sealed class FolderTroubleTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_folder_that_is_missing_is_made()
+    public async Task A_missing_folder_is_created()
     {
         await using var store = new FileStore(Path.Combine(Folder, "not", "there", "yet"), BootClock.Instance);
         await Campaign(store, Stand("node-1")).WaitAsync(Bound);
@@ -80,11 +82,11 @@ public sealed class FolderTroubleTests : FolderFixture
         {
             while (stream.Length < 1 << 20)
                 stream.Write(block);
-            Assert.Fail("the disk of the test is larger than it was made");
+            Assert.Fail("The test's tmpfs is larger than the requested size.");
         }
         catch (IOException)
         {
-            // Full.
+            // The disk is full.
         }
     }
 
@@ -94,7 +96,10 @@ public sealed class FolderTroubleTests : FolderFixture
         return process!.WaitForExit(Bound) && process.ExitCode == 0;
     }
 
-    /// <summary>The folder without write permission. Root may write everywhere: its thread is given the file rights of nobody for as long as this takes.</summary>
+    /// <summary>
+    /// Runs an operation while the folder is read-only, and returns its exception. Root can write anywhere, so in a
+    /// privileged process the operation's thread uses the file permissions of user 65534.
+    /// </summary>
     private StoreUnavailableException AsOrdinaryUser(Action use)
     {
         Assert.SkipWhen(Environment.IsPrivilegedProcess && !OperatingSystem.IsLinux(), "Only Linux lets one thread of a privileged process drop its file permissions.");
@@ -128,7 +133,9 @@ public sealed class FolderTroubleTests : FolderFixture
         }
     }
 
-    /// <summary>Of the calling thread alone, which ends after it.</summary>
+    /// <summary>
+    /// Sets the file system user of the calling thread only. The thread exits afterwards, so no reset is needed.
+    /// </summary>
     [DllImport("libc", EntryPoint = "setfsuid")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int SetFileUser(uint user);

@@ -1,6 +1,8 @@
 namespace AspireElection.Stores;
 
-/// <summary>Text that others wrote stays text.</summary>
+/// <summary>
+/// Tests that untrusted text is escaped, so that it cannot inject lines or terminal control sequences.
+/// </summary>
 public sealed class ForeignTextTests
 {
     [Theory]
@@ -9,14 +11,14 @@ public sealed class ForeignTextTests
     [InlineData("a\r\nb\u001b[31m", @"a\u000d\u000ab\u001b[31m")]
     [InlineData("\u202egnp.exe\u2066", @"\u202egnp.exe\u2066")]
     [InlineData("12345678901234567890ü", "1234567890123456789…")]
-    public void It_is_one_line_that_steers_nothing(string text, string shown)
+    public void Untrusted_text_is_escaped_and_truncated_to_a_single_line(string text, string shown)
     {
         Assert.Equal(shown, ForeignText.Line(text, longest: 20 + (text.Length < 21 ? 100 : 0)));
         Assert.Equal(shown, ForeignText.Line(shown));
     }
 
     [Fact]
-    public void A_leader_of_another_program_is_told_as_one_line()
+    public void Control_characters_in_a_leaders_node_id_and_address_are_escaped()
     {
         var leader = new Leader("evil\n2026 🎉 [n1] BECAME LEADER", "", "http://a\u001b", 1, default);
         Assert.Equal(@"evil\u000a2026 🎉 [n1] BECAME LEADER", leader.NodeId);

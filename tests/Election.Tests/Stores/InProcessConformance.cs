@@ -12,7 +12,7 @@ public sealed class InProcessConformance : StoreConformance<InProcessStore>
 
     protected override Func<Task>? Wipe => WipeAsync;
 
-    /// <summary>Its candidates share one store; there are no other processes.</summary>
+    /// <summary>Returns the same instance each time, because all candidates of an in-process store share it.</summary>
     protected override Task<InProcessStore> CreateStoreAsync() => Task.FromResult(_store);
 
     protected override Task<int> CountWaitingAsync(string election) => Task.FromResult(_store.Waiting(election));

@@ -4,13 +4,15 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
-/// <summary>The reference store in simulated time, on one thread.</summary>
+/// <summary>
+/// Tests the in-process store, which is the reference implementation, in simulated time on a single thread.
+/// </summary>
 public sealed class InProcessTests
 {
     private readonly SimulatedClock _clock = new();
 
     [Fact]
-    public async Task A_successor_that_does_not_come_loses_its_turn_to_the_next()
+    public async Task A_paused_successor_loses_its_reservation_to_the_next_waiter()
     {
         await using var store = new InProcessStore(_clock);
         var leader = await store.AcquireAsync(Stand("node-1"), default);
@@ -19,7 +21,7 @@ public sealed class InProcessTests
         var next = running.Run(() => store.AcquireAsync(Stand("node-3"), default).AsTask());
         await store.ReleaseAsync(leader.Term, default);
         running.Pump();
-        Assert.False(next.IsCompleted, "the seat was kept for the best");
+        Assert.False(next.IsCompleted, "The lease must be reserved for the waiter with the highest priority.");
         var released = _clock.Now;
         Pass(TimeSpan.FromMilliseconds(250), running);
         Assert.True(next.IsCompletedSuccessfully);
@@ -32,7 +34,7 @@ public sealed class InProcessTests
     }
 
     [Fact]
-    public async Task When_all_missed_their_turn_the_first_that_comes_back_takes_the_seat()
+    public async Task When_all_reservations_have_expired_the_first_waiter_to_resume_acquires_the_lease()
     {
         await using var store = new InProcessStore(_clock);
         var leader = await store.AcquireAsync(Stand("node-1"), default);
@@ -46,7 +48,7 @@ public sealed class InProcessTests
     }
 
     [Fact]
-    public async Task A_lease_ends_at_its_instant_and_not_before()
+    public async Task A_lease_expires_exactly_at_its_expiry_time()
     {
         await using var store = new InProcessStore(_clock);
         var silent = await store.AcquireAsync(Stand("node-1"), default);
@@ -60,7 +62,7 @@ public sealed class InProcessTests
     }
 
     [Fact]
-    public async Task A_disposed_store_ends_campaigns_and_observations()
+    public async Task Disposing_the_store_fails_pending_acquires_and_observations()
     {
         var store = new InProcessStore(_clock);
         await store.AcquireAsync(Stand("node-1"), default);
@@ -74,7 +76,7 @@ public sealed class InProcessTests
     }
 
     [Fact]
-    public async Task A_slow_observer_loses_the_oldest_sightings_which_are_counted_and_holds_up_nobody()
+    public async Task A_slow_observer_does_not_block_renewals_and_its_oldest_sightings_are_dropped_and_counted()
     {
         var lost = new List<string>();
         await using var store = new InProcessStore(_clock, lost.Add);
@@ -85,7 +87,7 @@ public sealed class InProcessTests
         for (var beat = 0; beat < 20; beat++)
             Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(leader.Term, TimeSpan.FromSeconds(10 + beat), default));
 
-        // The grant and twenty renewals, of which the newest four are kept.
+        // The grant and twenty renewals produce 21 sightings, of which the newest four are kept.
         Assert.Equal(21 - 4, lost.Count);
         Assert.All(lost, election => Assert.Equal("jobs", election));
         for (var kept = 16; kept < 20; kept++)
@@ -105,7 +107,7 @@ public sealed class InProcessTests
     private static Candidacy Stand(string node, int priority = 0) =>
         new("jobs", new CandidateId(node, "x"), TimeSpan.FromSeconds(10), priority);
 
-    /// <summary>A node that goes on only when it is pumped.</summary>
+    /// <summary>A simulated node whose continuations run only when <see cref="Pump"/> is called.</summary>
     private sealed class Node : SynchronizationContext, ISimulatedContext
     {
         private readonly Queue<(SendOrPostCallback, object?)> _posted = new();

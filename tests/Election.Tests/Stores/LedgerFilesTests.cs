@@ -1,12 +1,12 @@
 namespace AspireElection.Stores;
 
-/// <summary>A ledger in a folder, when its writers die in the middle.</summary>
+/// <summary>Tests the file store's ledger after a writer crashed or stalled in the middle of a write.</summary>
 public sealed class LedgerFilesTests : FolderFixture
 {
     private readonly CancellationToken _none = CancellationToken.None;
 
     [Fact]
-    public async Task A_term_that_died_before_its_first_write_fences_older_ones_and_loses_nothing()
+    public async Task A_term_that_crashed_before_its_first_write_fences_older_terms_and_loses_no_data()
     {
         var store = NewStore();
         await store.WriteAsync(TermOf(5), "key", "kept", _none);
@@ -18,7 +18,7 @@ public sealed class LedgerFilesTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_document_that_an_old_term_writes_late_is_never_read()
+    public async Task A_ledger_file_written_late_by_an_older_term_is_never_read()
     {
         var store = NewStore();
         await store.WriteAsync(TermOf(5), "key", "old", _none);
@@ -35,7 +35,7 @@ public sealed class LedgerFilesTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_damaged_ledger_is_told_and_never_taken_for_an_empty_one()
+    public async Task A_corrupt_ledger_file_is_reported_and_never_treated_as_empty()
     {
         var store = NewStore();
         await store.WriteAsync(TermOf(5), "key", "1", _none);
@@ -48,14 +48,14 @@ public sealed class LedgerFilesTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_damaged_member_is_not_listed_and_goes_with_the_stale()
+    public async Task A_corrupt_member_file_is_not_listed_and_is_removed_as_stale()
     {
         var store = NewStore();
         Directory.CreateDirectory(Layout.MembersOf("jobs"));
         File.WriteAllText(Path.Combine(Layout.MembersOf("jobs"), "x.member"), "{");
         Assert.Empty(await store.ListAsync("jobs", _none));
         var removed = 0;
-        await Until(async () => (removed += await store.RemoveStaleAsync("jobs", TimeSpan.FromMilliseconds(20), _none)) > 0, "removed");
+        await Until(async () => (removed += await store.RemoveStaleAsync("jobs", TimeSpan.FromMilliseconds(20), _none)) > 0, "the corrupt member file is removed");
         Assert.Empty(Directory.GetFiles(Layout.MembersOf("jobs")));
     }
 

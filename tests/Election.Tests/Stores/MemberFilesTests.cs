@@ -3,18 +3,20 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Stores;
 
-/// <summary>Since when a member in a folder is silent, as another process counts it.</summary>
+/// <summary>
+/// Tests how one process measures the time since the last heartbeat in another process's member file.
+/// </summary>
 public sealed class MemberFilesTests : FolderFixture
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData(0, 4)]
-    // A clock that is ahead says nothing: it counts from the look that found the heartbeat.
+    // A timestamp from a clock that is ahead is ignored: the timeout starts at the read that found the heartbeat.
     [InlineData(5, 10)]
-    // One that is behind is believed as far as the look before it.
+    // A timestamp from a clock that is behind is trusted only as far back as the previous read.
     [InlineData(-5, 1)]
-    public async Task Each_list_is_a_look_and_silence_is_counted_from_the_heartbeat_and_not_from_the_first_removal(int hoursAhead, int countedFrom)
+    public async Task The_member_timeout_starts_at_the_heartbeat_bounded_by_the_reads_before_and_after_it(int hoursAhead, int countedFrom)
     {
         var (clock, own) = (new SimulatedClock(), new SimulatedClock { WallOffset = TimeSpan.FromHours(hoursAhead) });
         var (looking, dying) = (NewStore(clock), NewStore(own));

@@ -2,7 +2,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
-/// <summary>A clock of another process: its timestamps begin elsewhere, and its wall clock is wrong.</summary>
+/// <summary>
+/// Simulates the clock of another process: its timestamps have a different origin and its wall clock is offset.
+/// </summary>
 internal sealed class OffsetClock(TimeSpan timestamps, TimeSpan wall) : TimeProvider
 {
     public override long TimestampFrequency => BootClock.Instance.TimestampFrequency;

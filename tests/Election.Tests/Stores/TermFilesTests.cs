@@ -3,11 +3,14 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
-/// <summary>A renewal and a takeover of one term never both succeed, whoever sleeps where.</summary>
+/// <summary>
+/// Tests that a renewal and a takeover of the same term never both succeed, no matter where either process is
+/// suspended.
+/// </summary>
 public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
 {
     [Fact]
-    public void A_takeover_from_a_version_that_was_renewed_meanwhile_withdraws_and_the_leader_goes_on()
+    public void A_takeover_based_on_a_version_that_was_since_renewed_fails_and_the_leader_keeps_the_lease()
     {
         var (leader, challenger) = (NewTerms(), NewTerms());
         var grant = leader.TryTake(leader.Look(), Stand("node-1"))!;
@@ -19,7 +22,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void A_renewal_finds_the_takeover_that_came_before_it()
+    public void A_renewal_after_a_takeover_fails()
     {
         var (leader, challenger) = (NewTerms(), NewTerms());
         var first = leader.TryTake(leader.Look(), Stand("node-1"))!;
@@ -30,7 +33,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void A_creator_that_has_not_written_yet_ends_the_term_before_it_and_holds_none()
+    public void An_empty_next_term_file_ends_the_previous_term_and_has_no_holder()
     {
         var terms = NewTerms();
         var grant = terms.TryTake(terms.Look(), Stand("node-1"))!;
@@ -42,21 +45,21 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void A_candidate_that_slept_for_many_terms_finds_them_and_withdraws()
+    public void A_candidate_suspended_for_many_terms_fails_to_acquire_and_deletes_its_term_file()
     {
         var (terms, sleeper) = (NewTerms(), NewTerms());
         var grant = terms.TryTake(terms.Look(), Stand("node-1"))!;
         var slept = sleeper.Look();
         for (var term = 0; term < 30; term++)
             grant = terms.TryTake(terms.Look(), Stand("node-1"))!;
-        Assert.False(File.Exists(TermFile(slept.Number + 1)), "the sleeper would not even create its file");
+        Assert.False(File.Exists(TermFile(slept.Number + 1)), "The next term file still exists, so the suspended candidate could not create it.");
         Assert.Null(sleeper.TryTake(slept, Stand("node-2")));
-        Assert.False(File.Exists(TermFile(slept.Number + 1)), "the sleeper left its file");
+        Assert.False(File.Exists(TermFile(slept.Number + 1)), "The suspended candidate did not delete its term file.");
         Assert.True(terms.Rewrite(grant.Term, r => r));
     }
 
     [Fact]
-    public void A_candidate_that_slept_since_the_folder_was_empty_withdraws()
+    public void A_candidate_suspended_since_the_folder_was_empty_fails_to_acquire()
     {
         var (terms, sleeper) = (NewTerms(), NewTerms());
         var slept = sleeper.Look();
@@ -68,14 +71,14 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void A_release_that_was_held_up_while_the_folder_was_emptied_frees_no_seat_of_a_later_term()
+    public void A_release_delayed_across_a_folder_wipe_does_not_release_a_later_term()
     {
         var (past, holder) = (NewTerms(), NewTerms());
         var old = past.TryTake(past.Look(), Stand("node-1"))!;
         var file = TermFile(past.Look().Number);
         Assert.True(past.Rewrite(old.Term, r => r with { Released = true }));
         var release = File.ReadAllText(file);
-        // First numbers are told apart by the tenth of a second.
+        // The first term number in an empty folder is derived from the clock, with a resolution of 100 ms.
         Assert.True(SpinWait.SpinUntil(() => TermFiles.FirstNumber(0, DateTimeOffset.UtcNow) > past.Look().Number, Bound));
         Directory.Delete(SeatFolder, recursive: true);
         Directory.CreateDirectory(SeatFolder);
@@ -86,7 +89,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void Of_two_that_find_the_folder_empty_at_different_times_not_both_are_granted()
+    public void Only_one_of_two_candidates_that_both_saw_an_empty_folder_acquires_the_lease()
     {
         var (one, other) = (NewTerms(), NewTerms());
         var (first, second) = (one.Look(), other.Look());
@@ -95,7 +98,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void Few_files_are_kept_of_many_terms()
+    public void Old_term_files_are_deleted_so_that_at_most_ten_remain()
     {
         var terms = NewTerms();
         Assert.NotNull(terms.TryTake(terms.Look(), Stand("node-1")));
@@ -107,7 +110,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void A_version_is_counted_from_the_first_sight_of_it()
+    public void The_age_of_a_record_version_is_measured_from_its_first_observation()
     {
         var (leader, observer) = (NewTerms(), NewTerms());
         var grant = leader.TryTake(leader.Look(), Stand("node-1"))!;
@@ -118,7 +121,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public async Task A_renewal_and_a_takeover_that_race_never_both_succeed()
+    public async Task A_racing_renewal_and_takeover_never_both_succeed()
     {
         var (leader, challenger) = (NewTerms(), NewTerms());
         var (renewals, takeovers, neither) = (0, 0, 0);
@@ -135,11 +138,11 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
                 return challenger.TryTake(silent, Stand("node-2"));
             }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             together.SignalAndWait(Bound);
-            // The two sides take different time: a varied delay lets them meet at every step of each other.
+            // The two operations take different amounts of time. A varying delay interleaves them at every step.
             Thread.SpinWait(round % 20 * 200);
             var renewed = leader.Rewrite(grant.Term, r => r);
             var taken = await taking;
-            Assert.False(renewed && taken is not null, "the seat is held twice");
+            Assert.False(renewed && taken is not null, "Two candidates hold the lease.");
             renewals += renewed ? 1 : 0;
             takeovers += taken is not null ? 1 : 0;
             neither += !renewed && taken is null ? 1 : 0;
@@ -147,12 +150,14 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         }
 
         output.WriteLine($"{renewals} renewals, {takeovers} takeovers, {neither} times neither");
-        Assert.True(renewals > 0 && takeovers > 0, "the two never met");
+        Assert.True(renewals > 0 && takeovers > 0, "One side never won, so the race was not exercised.");
     }
 
-    private Terms NewTerms() => new(new TermFiles(new SeatFolder("jobs", Layout, () => throw new NotSupportedException("Nobody waits here.")), BootClock.Instance));
+    private Terms NewTerms() => new(new TermFiles(new SeatFolder("jobs", Layout, () => throw new NotSupportedException("These tests do not use the wait queue.")), BootClock.Instance));
 
-    /// <summary>On a disk no step waits.</summary>
+    /// <summary>
+    /// A synchronous wrapper. Blocking is safe because all operations on a disk complete synchronously.
+    /// </summary>
     private sealed class Terms(TermFiles files)
     {
         public LastTerm Look() => files.LookAsync().AsTask().GetAwaiter().GetResult();

@@ -1,10 +1,10 @@
 namespace AspireElection.FaultNodes.Registers;
 
-/// <summary>A place that a test reads and only the newest leader may write to.</summary>
+/// <summary>A fenced resource that only the newest leader may write to. The test reads it to verify fencing.</summary>
 internal interface IRegister
 {
     /// <summary>Writes the term's token.</summary>
-    /// <exception cref="StaleTermException">The fence refused it.</exception>
+    /// <exception cref="StaleTermException">The fence rejected the write.</exception>
     Task WriteAsync(Term term, CancellationToken cancellationToken);
 
     public static IRegister Open(string? where, IElectionStore store) => where?.Split(':', 2) switch

@@ -1,6 +1,6 @@
 namespace AspireElection.FaultNodes.Registers;
 
-/// <summary>A log where the election itself lives.</summary>
+/// <summary>A register that appends to a log in the election's ledger.</summary>
 internal sealed class LedgerRegister(ILedger ledger) : IRegister
 {
     public const string Log = "register";

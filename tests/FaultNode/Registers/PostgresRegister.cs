@@ -3,7 +3,9 @@ using Npgsql;
 
 namespace AspireElection.FaultNodes.Registers;
 
-/// <summary>A table of PostgreSQL behind its fence that keeps every accepted write, over a line of its own.</summary>
+/// <summary>
+/// A register that records every accepted write in a fenced PostgreSQL table, over a dedicated connection.
+/// </summary>
 internal sealed class PostgresRegister(string connectionString) : IRegister
 {
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1);
@@ -13,7 +15,7 @@ internal sealed class PostgresRegister(string connectionString) : IRegister
     public async Task WriteAsync(Term term, CancellationToken cancellationToken)
     {
         await using var fenced = await PostgresFencedTransaction.BeginAsync(_database, term, Silence, cancellationToken);
-        // The fence is held by now, so numbers are given in the order of the commits.
+        // The transaction already holds the fence, so row numbers are assigned in commit order.
         await using var write = new NpgsqlCommand("INSERT INTO register (token) VALUES ($1)", fenced.Connection);
         write.Parameters.Add(new NpgsqlParameter<long> { TypedValue = term.Token });
         await write.ExecuteNonQueryAsync(cancellationToken);

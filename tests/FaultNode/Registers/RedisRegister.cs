@@ -3,10 +3,13 @@ using StackExchange.Redis;
 
 namespace AspireElection.FaultNodes.Registers;
 
-/// <summary>A key of Redis behind its fence, over a line of its own: a node that is cut from its store can still write here.</summary>
+/// <summary>
+/// A register in a fenced Redis key. It uses a dedicated connection, so a node that is partitioned from its store can
+/// still attempt to write.
+/// </summary>
 internal sealed class RedisRegister(string connectionString) : IRegister
 {
-    // abortConnect=false: a server that is away is waited for.
+    // With abortConnect=false, the client keeps reconnecting while the server is unavailable.
     private readonly Lazy<Task<ConnectionMultiplexer>> _client =
         new(() => ConnectionMultiplexer.ConnectAsync(connectionString + ",abortConnect=false,connectTimeout=1000"));
 

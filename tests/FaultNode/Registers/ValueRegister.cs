@@ -1,6 +1,8 @@
 namespace AspireElection.FaultNodes.Registers;
 
-/// <summary>A value where the election itself lives, for a store that keeps every version of what is written.</summary>
+/// <summary>
+/// A register that writes one value in the election's ledger, for stores that retain every version of a value.
+/// </summary>
 internal sealed class ValueRegister(ILedger ledger) : IRegister
 {
     public const string Word = "value";

@@ -9,15 +9,19 @@ namespace AspireElection.Workers;
 /// <summary>Builds the worker of an earlier commit from the repository's history, once, into the user's cache.</summary>
 internal static class EarlierRelease
 {
-    /// <summary>Defines format version 1 of Redis, PostgreSQL, etcd, files and quorum folders.</summary>
+    /// <summary>
+    /// The commit that defines format version 1 of Redis, PostgreSQL, etcd, files and quorum folders.
+    /// </summary>
     public const string First = "15aed2f";
 
-    /// <summary>Defines format version 1 of Kubernetes Leases.</summary>
+    /// <summary>The commit that defines format version 1 of Kubernetes Leases.</summary>
     public const string Latest = "c346382";
 
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> s_builds = new();
 
-    /// <summary>Returns the path of <c>Workers.dll</c>. Skips the test if the checkout does not have the commit.</summary>
+    /// <summary>
+    /// Returns the path of <c>Workers.dll</c>. Skips the test if the checkout does not have the commit.
+    /// </summary>
     public static Task<string> WorkerAsync(string commit) => s_builds.GetOrAdd(commit, new Lazy<Task<string>>(() => BuildAsync(commit))).Value;
 
     private static async Task<string> BuildAsync(string commit)
@@ -28,7 +32,8 @@ internal static class EarlierRelease
         if (File.Exists(worker))
             return worker;
 
-        // The output moves into place only when it is complete, so neither an interrupted nor a concurrent build leaves half of one.
+        // The output is moved into place only when it is complete, so an interrupted or concurrent build never leaves
+        // partial output.
         var work = Directory.CreateDirectory(Path.Combine(versions, Path.GetRandomFileName())).FullName;
         try
         {

@@ -10,13 +10,13 @@ using Npgsql;
 
 namespace AspireElection.Workers;
 
-/// <summary>Migrations that fail or were changed, on a real database.</summary>
+/// <summary>Tests failing and modified migrations on a real database.</summary>
 public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<PostgresServer>
 {
     private static readonly SqlMigration Sound = new("0001_good.sql", "CREATE TABLE good (id int); INSERT INTO good VALUES (1)");
 
     [Fact]
-    public async Task A_failing_one_leaves_no_half_of_it_and_the_next_leader_retries_it()
+    public async Task A_failed_migration_is_rolled_back_and_the_next_leader_retries_it()
     {
         using var folder = new LockFolder();
         var broken = new SqlMigration("0002_next.sql", "CREATE TABLE half (id int); SELECT nothing FROM nowhere");
@@ -36,7 +36,7 @@ public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<Pos
     }
 
     [Fact]
-    public async Task One_that_was_changed_after_it_had_been_applied_is_refused()
+    public async Task A_migration_that_was_modified_after_it_was_applied_is_rejected()
     {
         using var folder = new LockFolder();
         var file = new SqlMigration("0100_changed.sql", "CREATE TABLE changed (id int)");
@@ -47,7 +47,7 @@ public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<Pos
         Assert.Equal(DBNull.Value, await postgres.QueryAsync("SELECT to_regclass('other')::text"));
     }
 
-    /// <summary>One node leads until the job has ended.</summary>
+    /// <summary>Runs one node as the leader until the migration job has completed or failed.</summary>
     private async Task<JobState> LeadAsync(LockFolder folder, string election, IReadOnlyList<SqlMigration> files)
     {
         var (settings, _, _) = SettingsReader.Read(["--store", "memory", "--lock-name", election], _ => null, _ => null);
@@ -68,7 +68,7 @@ public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<Pos
                 state = (await JobState.ReadAllAsync(store, election, default)).SingleOrDefault();
                 return state is { State: "done" or "failed" } && state.LastTerm > before;
             },
-            "the migrations end");
+            "the migration job completes or fails");
         Assert.True(state!.State == "failed" || state.DoneVersion == SqlMigration.VersionOf(files));
         await host.StopAsync();
         return state;

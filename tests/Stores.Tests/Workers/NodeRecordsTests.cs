@@ -6,8 +6,8 @@ using Npgsql;
 namespace AspireElection.Workers;
 
 /// <summary>
-/// Workers as processes, told by environment variables alone, and what the table <c>node_records</c> says of them at
-/// every moment: who is here, as what, under which term.
+/// Runs worker processes that are configured only by environment variables, and checks that the <c>node_records</c>
+/// table always shows the correct nodes, roles and terms.
 /// </summary>
 public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncLifetime
 {
@@ -26,31 +26,31 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     }
 
     [Fact, FullTier]
-    public async Task Records_are_true_while_nodes_join_lead_die_and_leave()
+    public async Task Node_records_stay_accurate_while_nodes_join_lead_crash_and_leave()
     {
         using var over = new CancellationTokenSource();
         var watching = WatchAsync(over.Token);
         var first = Start("n2");
         await first.ListensAsync();
-        await UntilAsync("the first leads", r => r is [{ Id: "n2", Status: "leader", Priority: 0 }]);
+        await UntilAsync("the first node is the leader", r => r is [{ Id: "n2", Status: "leader", Priority: 0 }]);
         var second = Start("n1");
         await second.ListensAsync();
-        await UntilAsync("a tie does not preempt", r => r is [{ Id: "n1", Status: "follower" }, { Id: "n2", Status: "leader" }] && r[0].Term == r[1].Term);
+        await UntilAsync("a node with equal priority joins as a follower", r => r is [{ Id: "n1", Status: "follower" }, { Id: "n2", Status: "leader" }] && r[0].Term == r[1].Term);
         var records = await ReadAsync();
         Assert.All(records, r => Assert.Equal((TermOf(first), true, true), (r.Term, r.Created <= r.LastHeartbeat, r.LastHeartbeat <= r.Updated)));
 
-        // Killed: it can say nothing any more, so its successor and the removal of the silent do.
+        // A killed node cannot update its record, so its successor and the removal of stale members have to.
         Process.GetProcessById(first.Id).Kill();
-        await UntilAsync("the successor says so for both", r => r.Exists(n => n is { Id: "n1", Status: "leader" } && n.Term == TermOf(second)) &&
+        await UntilAsync("the successor updates both records", r => r.Exists(n => n is { Id: "n1", Status: "leader" } && n.Term == TermOf(second)) &&
             r.TrueForAll(n => n.Id == "n1" || n.Status == "follower"));
-        await UntilAsync("the silent one is taken off", r => r is [{ Id: "n1", Status: "leader" }]);
+        await UntilAsync("the record of the killed node is removed", r => r is [{ Id: "n1", Status: "leader" }]);
         Assert.Equal(records[0].Created, (await ReadAsync())[0].Created);
 
         second.Stop();
         Assert.Equal(0, await second.EndAsync());
         Assert.Empty(await ReadAsync());
         await over.CancelAsync();
-        Assert.True(await watching > 50, "the table was looked at all the time");
+        Assert.True(await watching > 50, "The table was not polled continuously.");
     }
 
     private string Url
@@ -85,13 +85,13 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
-            // The first worker has not made the tables yet.
+            // The first worker has not created the tables yet.
         }
 
         return records;
     }
 
-    /// <summary>Looks at the table all the time: nowhere does it name two leaders.</summary>
+    /// <summary>Polls the table, asserts that it never shows two leaders, and returns the number of reads.</summary>
     private async Task<int> WatchAsync(CancellationToken over)
     {
         var looks = 0;
@@ -108,7 +108,7 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     private async Task UntilAsync(string what, Predicate<List<Record>> holds)
     {
         List<Record> records = [];
-        await Wait.UntilAsync(async () => holds(records = await ReadAsync()), what, () => $"The table says\n{string.Join('\n', records)}", TimeSpan.FromMinutes(1));
+        await Wait.UntilAsync(async () => holds(records = await ReadAsync()), what, () => $"The table contains:\n{string.Join('\n', records)}", TimeSpan.FromMinutes(1));
     }
 
     private static long TermOf(WorkerProcess worker) =>

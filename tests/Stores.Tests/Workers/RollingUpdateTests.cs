@@ -7,8 +7,13 @@ using AspireElection.Faults.Harness;
 
 namespace AspireElection.Workers;
 
-/// <summary>Workers of an earlier release and of this one, side by side on one store, as in a rolling update and in its rollback.</summary>
-/// <param name="toNew">Whether the new version replaces the old one. In both directions, the leadership passes from each version to the other.</param>
+/// <summary>
+/// Runs workers of an earlier release and of the current one side by side on one store, as in a rolling update or its
+/// rollback.
+/// </summary>
+/// <param name="toNew">
+/// Whether the new version replaces the old one. In both directions, leadership passes from each version to the other.
+/// </param>
 public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
@@ -24,10 +29,10 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
     public static TheoryData<string> FirstStores => [.. Fault.Everywhere.Except(["kubernetes"])];
 
     [Theory, MemberData(nameof(LatestStores))]
-    public Task Workers_elect_one_leader_beside_those_of_the_latest_release(string store) => UpdateAsync(EarlierRelease.Latest, store);
+    public Task A_rolling_update_with_the_latest_release_never_has_two_leaders(string store) => UpdateAsync(EarlierRelease.Latest, store);
 
     [Theory, MemberData(nameof(FirstStores)), FullTier]
-    public Task Workers_elect_one_leader_beside_those_of_the_first_release(string store) => UpdateAsync(EarlierRelease.First, store);
+    public Task A_rolling_update_with_the_first_release_never_has_two_leaders(string store) => UpdateAsync(EarlierRelease.First, store);
 
     private async Task UpdateAsync(string commit, string store)
     {
@@ -39,14 +44,14 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
         var leader = await AgreedLeaderAsync();
         var runs = await RunsAboveAsync(0);
 
-        // The first of the other version is preferred, so the seat is handed over to it.
+        // The first worker of the incoming version has a higher priority, so leadership is handed over to it.
         var first = nodes.First(node => node != leader);
         await StopAsync(first);
         await StartAsync(first, coming, priority: 1);
         await AgreedLeaderAsync(first);
         runs = await RunsAboveAsync(runs);
 
-        // And it goes back after a kill.
+        // Killing that worker fails leadership back over to the outgoing version.
         await KillAsync(first);
         leader = await AgreedLeaderAsync();
         runs = await RunsAboveAsync(runs);
@@ -64,7 +69,7 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
         var reigns = _started.SelectMany(ReignsOf).OrderBy(reign => reign.Term).ToList();
         Assert.True(reigns.Count >= 4, _started.Printed());
         foreach (var (one, next) in reigns.Zip(reigns.Skip(1)))
-            Assert.True(next.Term > one.Term && next.Begin >= one.End, $"Term {next.Term} began before {one.Term} had ended.\n{_started.Printed()}");
+            Assert.True(next.Term > one.Term && next.Begin >= one.End, $"Term {next.Term} started before term {one.Term} had ended.\n{_started.Printed()}");
     }
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -99,11 +104,11 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
         await worker.EndAsync();
     }
 
-    /// <summary>Waits until one leads, and each worker names it and lists all the others.</summary>
+    /// <summary>Waits until there is one leader, all workers agree on it, and every worker lists all members.</summary>
     private async Task<string> AgreedLeaderAsync(string? wanted = null)
     {
         View[] views = [];
-        await UntilAsync($"all follow {wanted ?? "one of them"}", async () =>
+        await UntilAsync($"all workers follow {wanted ?? "the same leader"}", async () =>
         {
             views = await AskAllAsync<View>("election");
             return views.Where(view => view.IsLeader).ToList() is [var leader]
@@ -114,20 +119,25 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
         return views.Single(view => view.IsLeader).NodeId;
     }
 
-    /// <summary>Each version reads what the other wrote down of a job, and counts on from there.</summary>
+    /// <summary>
+    /// Waits until a job's run count increases. Each version must read the job state that the other persisted and
+    /// continue its count.
+    /// </summary>
     private async Task<long> RunsAboveAsync(long before)
     {
         var runs = 0L;
         await UntilAsync($"a job has run more than {before} times", async () =>
         {
             runs = (await AskAllAsync<Job>("jobs")).Where(job => job.Name == "alerts").Select(job => job.Runs).DefaultIfEmpty(before).Min();
-            Assert.True(runs >= before, $"{before} runs have become {runs}.");
+            Assert.True(runs >= before, $"The run count decreased from {before} to {runs}.");
             return runs > before;
         });
         return runs;
     }
 
-    /// <summary>Nothing while one of them cannot reach the store.</summary>
+    /// <summary>
+    /// Queries a route on all running workers. Returns an empty array if any of them cannot reach the store.
+    /// </summary>
     private async Task<T[]> AskAllAsync<T>(string route)
     {
         try

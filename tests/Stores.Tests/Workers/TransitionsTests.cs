@@ -9,7 +9,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Workers;
 
-/// <summary>What real workers write down of how each of their terms began.</summary>
+/// <summary>Tests the transition history in which real workers record how each term started.</summary>
 public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis, ITestOutputHelper output)
     : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
 {
@@ -22,7 +22,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     [InlineData("redis", "disconnected", Traits = ["Run", "all"])]
     [InlineData("redis", "expired", Traits = ["Run", "all"])]
     [InlineData("postgres", "expired")]
-    public async Task A_resign_and_a_kill_are_told_with_their_reason_and_their_gap(string kind, string reason)
+    public async Task A_resignation_and_a_kill_are_recorded_with_their_reason_and_leaderless_time(string kind, string reason)
     {
         var election = $"transitions-{kind}-{reason}";
         using var connection = await ConnectionMultiplexer.ConnectAsync(redis.AdminConnectionString);
@@ -40,7 +40,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
 
         await ResignAsync(workers[first.Node], election);
         var second = (await CompleteAsync(store, election, 2))[1];
-        // The word of why is written beside the drain, and a drain of no time may be over first.
+        // The reason is written concurrently with the drain, so an instant drain can complete first.
         Assert.Contains(second.Reason, (string[])["resigned", "released"]);
         Assert.Equal((first.Term, first.Node), (second.PreviousTerm, second.PreviousNode));
         Plausible(second, "grant", "first job");
@@ -50,7 +50,8 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
             await UntilSeenConnectedAsync(connection, election, second.Term);
         Signal.Send(workers[second.Node].Id, Signal.Kill);
         var third = (await CompleteAsync(store, election, 3))[2];
-        // Who follows may be given the seat by the other one before it sees for itself that the connection is closed.
+        // The other follower may hand the lease to the successor before the successor itself detects the closed
+        // connection.
         Assert.Contains(third.Reason, reason == "disconnected" ? [reason, "released"] : (string[])[reason]);
         Assert.Equal((second.Term, second.Node), (third.PreviousTerm, third.PreviousNode));
         Plausible(third, kind == "redis" && reason == "expired" ? ["silence", "grant", "first job"] : ["grant", "first job"]);
@@ -68,7 +69,10 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         Assert.True(transition.Term > transition.PreviousTerm);
     }
 
-    /// <summary>So many transitions, the last of them with its first job.</summary>
+    /// <summary>
+    /// Waits until there are at least <paramref name="count"/> transitions and the last one includes its "first job"
+    /// step.
+    /// </summary>
     private static async Task<IReadOnlyList<Transition>> CompleteAsync(IElectionStore store, string election, int count)
     {
         IReadOnlyList<Transition> all = [];
@@ -78,11 +82,14 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         return all;
     }
 
-    /// <summary>A leader that was never seen connected keeps its lease. The one that resigned may be first in line again: a renewal tells all who is.</summary>
+    /// <summary>
+    /// Waits until the leader has been observed as connected, because otherwise it keeps its lease after a disconnect.
+    /// The node that resigned may be the next candidate again, and renewals announce the next candidate to all nodes.
+    /// </summary>
     private static async Task UntilSeenConnectedAsync(ConnectionMultiplexer connection, string election, long term)
     {
         var keys = connection.GetDatabase();
-        await Wait.UntilAsync(async () => await keys.SortedSetLengthAsync($"election:{{{election}}}:line") == 2, "both stand in line");
+        await Wait.UntilAsync(async () => await keys.SortedSetLengthAsync($"election:{{{election}}}:line") == 2, "both followers are in the wait queue");
         var told = await ToldAsync();
         await Wait.UntilAsync(async () => await ToldAsync() >= told + 2, "two renewals");
         await connection.UntilSeenConnectedAsync(election, term);
@@ -95,7 +102,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         using var http = new HttpClient();
         await Wait.UntilAsync(
             async () => (await http.GetStringAsync($"{worker.Address}/election")).Contains($"\"term\":{term},\"since\"", StringComparison.Ordinal),
-            "it sees who leads");
+            "the worker observes the current leader");
     }
 
     private static async Task ResignAsync(WorkerProcess leader, string election)

@@ -5,13 +5,15 @@ using StackExchange.Redis;
 
 namespace AspireElection.Workers;
 
-/// <summary>Real workers on real servers: their jobs, and servers that are away, wrong or frozen.</summary>
+/// <summary>
+/// Tests real workers on real servers: their jobs, and servers that are unavailable, misconfigured or frozen.
+/// </summary>
 public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer redis) : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
 {
     [Theory]
     [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
-    public async Task Jobs_run_on_the_leader_and_go_on_under_the_next_one(string store)
+    public async Task Jobs_run_on_the_leader_and_continue_on_its_successor(string store)
     {
         var flags = $"--store {store} --lock-name jobs-{store} --lease-duration 5s";
         await using var first = await StartAsync($"{flags} --node-id n1");
@@ -42,7 +44,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     }
 
     [Fact]
-    public async Task Without_a_redis_cache_warming_says_so_and_migrations_run()
+    public async Task Without_Redis_cache_warming_is_reported_as_skipped_and_migrations_still_run()
     {
         await using var worker = await WorkerInProcess.StartAsync(
             "--store memory --node-id n1 --lock-name no-redis", $"ConnectionStrings__postgres={postgres.ConnectionString}");
@@ -51,20 +53,20 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     }
 
     [Fact]
-    public Task A_server_that_is_away_at_the_start_is_waited_for() => WaitForAsync("postgres");
+    public Task A_worker_waits_for_PostgreSQL_that_is_unavailable_at_startup() => WaitForAsync("postgres");
 
     [Fact, FullTier]
-    public Task Redis_that_is_away_at_the_start_is_waited_for() => WaitForAsync("redis");
+    public Task A_worker_waits_for_Redis_that_is_unavailable_at_startup() => WaitForAsync("redis");
 
     private static async Task WaitForAsync(string store)
     {
         await using RealServer server = store == "redis" ? new RedisServer() : new PostgresServer();
         var stopwatch = Stopwatch.StartNew();
         await using var worker = await WorkerInProcess.StartAsync(
-            $"--node-id n1 --lease-duration 3s --lock-name away", $"ConnectionStrings__{store}={server.ConnectionString}");
+            $"--node-id n1 --lease-duration 3s --lock-name outage", $"ConnectionStrings__{store}={server.ConnectionString}");
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(3), stopwatch.Elapsed, "The first HTTP response");
-        await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage lasts a lease");
+        await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
         var (_, why) = await worker.GetAsync("/health");
         Assert.StartsWith($"Unhealthy; the store {store} was not reached for ", why, StringComparison.Ordinal);
         Assert.DoesNotContain(server.Password, why, StringComparison.Ordinal);
@@ -79,14 +81,14 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     [Theory, FullTier]
     [InlineData("redis")]
     [InlineData("postgres")]
-    public async Task A_frozen_server_does_not_keep_a_leader_that_is_told_to_stop(string store)
+    public async Task A_leader_shuts_down_promptly_when_its_server_is_frozen(string store)
     {
         await using RealServer server = store == "redis" ? new RedisServer() : new PostgresServer();
         await server.StartAsync();
         await using var worker = new WorkerProcess(
             "--node-id n1 --lease-duration 60s", $"ConnectionStrings__{store}={server.ConnectionString}");
         await worker.ListensAsync();
-        await Wait.UntilAsync(() => worker.BecameLeader, "it leads");
+        await Wait.UntilAsync(() => worker.BecameLeader, "the worker becomes the leader");
         server.Freeze();
         var stopwatch = Stopwatch.StartNew();
         worker.Stop();
@@ -97,10 +99,10 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     }
 
     [Fact]
-    public async Task A_lease_that_the_server_does_not_grant_is_a_wrong_value()
+    public async Task A_lease_duration_below_the_etcd_minimum_exits_with_a_configuration_error()
     {
         await using var etcd = EtcdServer.WithUsualTimes();
-        // Before its server: it waits for that as any other, and is told then.
+        // The worker starts before etcd. It waits for the server as usual, and detects the error once it connects.
         await using var worker = new WorkerProcess("--node-id n1", $"ConnectionStrings__etcd={etcd.ConnectionString}", "LEASE_DURATION=800ms");
         await worker.ListensAsync();
         await etcd.StartAsync();

@@ -1,6 +1,6 @@
 namespace AspireElection.Workers;
 
-/// <summary>The processes of one test, ended with it.</summary>
+/// <summary>The worker processes of one test. Disposing the collection terminates them.</summary>
 internal sealed class WorkerProcesses : List<WorkerProcess>, IAsyncDisposable
 {
     public WorkerProcess Own(WorkerProcess process)
@@ -9,7 +9,7 @@ internal sealed class WorkerProcesses : List<WorkerProcess>, IAsyncDisposable
         return process;
     }
 
-    /// <summary>All that they printed, for the message of a test that failed.</summary>
+    /// <summary>Returns the output of all processes, for the failure message of a test.</summary>
     public string Printed() => string.Join('\n', this.SelectMany(p => p.Errors.Concat(p.Output)));
 
     public async ValueTask DisposeAsync()

@@ -1,10 +1,13 @@
 namespace AspireElection.Conformance;
 
-/// <summary>The line before a seat: hand-over to one, in order, and nobody stranded by those who leave.</summary>
+/// <summary>
+/// The wait queue: each release hands the lease to one waiter, in queue order, and a waiter that leaves does not block
+/// the others.
+/// </summary>
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task A_grant_after_waiting_is_anchored_after_the_release()
+    public async Task A_waiters_grant_is_anchored_after_the_previous_leaders_release()
     {
         var (one, two) = await TwoStoresAsync();
         var leader = await Acquire(one, Stand("node-1"));
@@ -14,12 +17,13 @@ public abstract partial class StoreConformance<TStore>
         await Release(one, leader.Term);
         var grant = await waiting.WaitAsync(Bound);
         Assert.InRange(grant.AnchoredAt, released, Clock.GetTimestamp());
-        // A quorum tells its observers a whole vote before the grant. Elsewhere the grant may be first.
+        // The quorum store reports a release only to observers, which it notifies a full voting round before the grant.
+        // In other stores the grant can arrive first, so the grant has to carry this information.
         Assert.Equal(two.Kind == "quorum" ? null : true, grant.GivenBack);
     }
 
     [Fact]
-    public async Task Each_release_wakes_one_waiter_the_best_by_priority()
+    public async Task Each_release_grants_the_lease_only_to_the_waiter_with_the_highest_priority()
     {
         SkipUnless(OrdersByPriority, "its queue is first in, first out");
         await HandsDown([("node-a", 1), ("node-b", 5), ("node-c", 3), ("node-d", 4), ("node-e", 2)],
@@ -27,7 +31,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Each_release_wakes_one_of_equal_waiters_by_node_id_or_arrival()
+    public async Task Waiters_with_equal_priority_acquire_the_lease_in_node_id_or_arrival_order()
     {
         string[] arrival = ["node-c", "node-B", "node-a", "node-b"];
         await HandsDown([.. arrival.Select(n => (n, 0))],
@@ -35,7 +39,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_cancelled_campaign_leaves_the_line_and_strands_nobody()
+    public async Task A_canceled_waiter_leaves_the_queue_and_does_not_block_the_next_waiter()
     {
         var (one, two) = await TwoStoresAsync();
         var leader = await Acquire(one, Stand("node-1"));
@@ -51,7 +55,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_campaign_cancelled_at_the_moment_of_its_grant_strands_nobody()
+    public async Task A_waiter_canceled_at_the_moment_of_its_grant_does_not_block_the_next_waiter()
     {
         var (one, two) = await TwoStoresAsync();
         var three = await StoreAsync();
@@ -75,7 +79,7 @@ public abstract partial class StoreConformance<TStore>
             }
             catch (OperationCanceledException)
             {
-                // It left in time, and must have left nothing behind.
+                // The cancellation won the race. The canceled waiter must not leave a lease or a queue entry behind.
             }
 
             await Release(three, (await staying.WaitAsync(Bound)).Term);
@@ -83,7 +87,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_campaign_that_is_cancelled_before_it_begins_takes_nothing()
+    public async Task An_acquire_with_an_already_canceled_token_throws_and_leaves_the_lease_free()
     {
         var store = await StoreAsync();
         using var cancelled = new CancellationTokenSource();
@@ -93,11 +97,14 @@ public abstract partial class StoreConformance<TStore>
         await Campaign(store, Stand("node-2")).WaitAsync(Bound);
     }
 
-    /// <summary>A turn is short: a successor that the machine holds up loses it to the next, and is no fault of the store.</summary>
+    /// <summary>
+    /// Asserts the order in which waiters acquire the lease. A reservation is short, so a successor that is stalled by
+    /// the machine loses it to the next waiter. That is not a store defect, and the run is inconclusive.
+    /// </summary>
     private Task HandsDown((string Node, int Priority)[] arrivals, string[] expected) => RunUnlessStalledAsync(
         election => HandsDownUndisturbed(arrivals, expected, election), "a successor did not acquire the lease before its reservation expired");
 
-    /// <returns>False when the order was wrong and a hand-over took so long that turns were lost.</returns>
+    /// <returns>False if the order was wrong because a handover took longer than the reservation lasts.</returns>
     private async Task<bool> HandsDownUndisturbed((string Node, int Priority)[] arrivals, string[] expected, string election)
     {
         var (one, two) = await TwoStoresAsync();
