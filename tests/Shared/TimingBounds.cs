@@ -19,7 +19,9 @@ internal static class TimingBounds
     /// </summary>
     public static TimeSpan Limit(TimeSpan bound) => Enforced ? bound : bound + Generous;
 
-    /// <summary>Fails if <paramref name="elapsed"/> exceeds the <see cref="Limit"/> of <paramref name="bound"/>.</summary>
+    /// <summary>
+    /// Fails if <paramref name="elapsed"/> exceeds the <see cref="Limit"/> of <paramref name="bound"/>.
+    /// </summary>
     public static void AssertAtMost(TimeSpan bound, TimeSpan elapsed, string what) =>
         Assert.True(elapsed <= Limit(bound), $"{what} took {elapsed.TotalMilliseconds:0} ms; the limit is {Limit(bound).TotalMilliseconds:0} ms.");
 }

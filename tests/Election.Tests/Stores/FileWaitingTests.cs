@@ -54,7 +54,7 @@ public sealed class FileWaitingTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_candidate_waits_for_expiry_of_its_own_record_that_was_written_late_to_a_wiped_folder()
+    public async Task A_candidate_whose_record_was_written_late_to_a_wiped_folder_waits_until_it_expires()
     {
         // Reproduces history 66742: a renewal that the operating system delayed was written with a higher number than
         // the term that had started in the meantime.

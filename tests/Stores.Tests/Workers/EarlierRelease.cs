@@ -6,7 +6,7 @@ using Xunit.Sdk;
 
 namespace AspireElection.Workers;
 
-/// <summary>Builds the worker of an earlier commit from the repository's history, once, into the user's cache.</summary>
+/// <summary>Builds the worker of an earlier commit once, and stores it in the user's cache.</summary>
 internal static class EarlierRelease
 {
     /// <summary>
