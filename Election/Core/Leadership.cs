@@ -11,7 +11,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     private readonly TrustWindow _window;
     private readonly ElectionThreads _threads;
     private readonly TimeProvider _clock;
-    private readonly INode _node;
+    private readonly ILeadershipOwner _owner;
     private LateCancellation _resigning;
     private LateCancellation _lost;
     private Completion _told;
@@ -26,14 +26,14 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         TrustWindow window,
         TimeProvider clock,
         ElectionThreads threads,
-        INode node)
+        ILeadershipOwner owner)
     {
         Term = term;
         Since = since;
         _window = window;
         _clock = clock;
         _threads = threads;
-        _node = node;
+        _owner = owner;
     }
 
     /// <summary>The term that this leadership is.</summary>
@@ -82,7 +82,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         // Whoever disposes what it did not get from a campaign lets go of nothing.
         if (Interlocked.Decrement(ref _holders) < 0)
             Interlocked.Increment(ref _holders);
-        return new ValueTask(_node.ResignAsync(this));
+        return new ValueTask(_owner.ResignAsync(this));
     }
 
     /// <summary>Whether somebody who was given it by a campaign has not disposed it yet.</summary>
@@ -143,7 +143,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         Volatile.Write(ref _endedAt, ended.UtcTicks);
         try
         {
-            _node.Ended(this, reason, ended);
+            _owner.OnEnded(this, reason, ended);
         }
         finally
         {

@@ -14,7 +14,7 @@ namespace AspireElection.Stores.Etcd;
 /// are bounded by a third of the lease, those without a lease by 5 s. What holds over a wiped server stands in
 /// <see cref="Candidacy.KnownTerms"/> and <see cref="FencingToken"/>.
 /// </remarks>
-public sealed partial class EtcdStore : IElectionStore, IStoreClock
+public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
 {
     private readonly TimeProvider _clock;
     private readonly EtcdCalls _calls;
@@ -54,7 +54,8 @@ public sealed partial class EtcdStore : IElectionStore, IStoreClock
     /// <inheritdoc/>
     public string Kind => "etcd";
 
-    TimeProvider IStoreClock.Clock => _clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _clock };
 
     /// <inheritdoc/>
     public string Promise =>

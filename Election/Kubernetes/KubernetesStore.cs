@@ -14,7 +14,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// members one more a lease. Requests are bounded by a third of the lease, those without a lease by 5 s. Members and ledger are two more Leases,
 /// <c>NAME.members</c> and <c>NAME.ledger</c>, of up to 256 KiB each: some 500 members.
 /// </remarks>
-public sealed class KubernetesStore : IElectionStore, IStoreClock
+public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
 {
     private readonly ConcurrentDictionary<string, Leases> _elections = new(StringComparer.Ordinal);
     private readonly Observations _observations;
@@ -61,7 +61,8 @@ public sealed class KubernetesStore : IElectionStore, IStoreClock
     /// <inheritdoc/>
     public string Kind => "kubernetes";
 
-    TimeProvider IStoreClock.Clock => _clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _clock };
 
     /// <inheritdoc/>
     public string Promise =>

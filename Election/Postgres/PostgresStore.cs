@@ -14,7 +14,7 @@ namespace AspireElection.Stores.Postgres;
 /// The tables (<c>election_terms</c>, <c>election_marker</c>, <c>election_waiters</c>, <c>node_records</c>, <c>election_ledger</c>,
 /// <c>election_ledger_fence</c>, <c>election_log</c>) are created in <see cref="Schema"/>; elections in two schemas know nothing of each other.
 /// </remarks>
-public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
+public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabilities
 {
     private const int MostLockSessions = 64;
 
@@ -77,7 +77,8 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
     /// <inheritdoc/>
     public string Kind => "postgres";
 
-    TimeProvider IStoreClock.Clock => _clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _clock, LeaseEndsWithProcess = true, DisconnectFailover = DisconnectFailover.OptOut };
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

@@ -23,7 +23,7 @@ namespace AspireElection.Stores.Quorum;
 /// sent for renewals only, so that a leader that forgets to renew is followed by another.
 /// </para>
 /// </remarks>
-public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreClock
+public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
 {
     private const int MostElections = 1000;
 
@@ -67,13 +67,12 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreCloc
     /// <inheritdoc/>
     public string Kind => "quorum";
 
-    TimeProvider IStoreClock.Clock => _clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _clock, NeedsListener = _peers.Others.Count > 0, LedgerReadsNeedLeader = true };
 
     /// <inheritdoc/>
     public string Promise =>
         "one leader at a time while no data folder is lost or set back, whatever happens to a minority; stale writes are refused in any case";
-
-    bool IPeerStore.NeedsListener => _peers.Others.Count > 0;
 
     /// <summary>This peer's id.</summary>
     public string NodeId => _peers.Self;

@@ -20,7 +20,7 @@ namespace AspireElection.Stores.Redis;
 /// that the client replaces a dead connection sooner.
 /// </para>
 /// </remarks>
-public sealed class RedisStore : IElectionStore, IStoreClock
+public sealed class RedisStore : IElectionStore, IStoreCapabilities
 {
     private readonly TimeProvider _clock;
     private readonly ConnectionWatch _connection;
@@ -81,7 +81,8 @@ public sealed class RedisStore : IElectionStore, IStoreClock
     /// <inheritdoc/>
     public string Kind => "redis";
 
-    TimeProvider IStoreClock.Clock => _clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _clock, DisconnectFailover = DisconnectFailover.OptIn };
 
     /// <inheritdoc/>
     public string Promise => PromiseOf(ConfirmByReplicas);

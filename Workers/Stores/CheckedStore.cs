@@ -9,6 +9,8 @@ internal sealed class CheckedStore(IElectionStore store, WrongForServer wrong) :
 
     public override string Promise => store.Promise;
 
+    internal override StoreCapabilities Capabilities => StoreCapabilities.Of(store);
+
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         try

@@ -4,11 +4,11 @@ using AspireElection.Stores;
 namespace AspireElection.AspNetCore.Orders;
 
 /// <summary>The node's store as a drill leaves it: as if the connection to it were down, or as if the leader forgot to renew.</summary>
-internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBehind(store.Kind), IStoreClock
+internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBehind(store.Kind)
 {
     public override string Promise => store.Promise;
 
-    public TimeProvider? Clock => (store as IStoreClock)?.Clock;
+    internal override StoreCapabilities Capabilities => StoreCapabilities.Of(store);
 
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {

@@ -3,16 +3,15 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>Says that this node is here, and hears who else is.</summary>
-internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, with.Times.Slice)
+internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource source)
 {
     /// <summary>Who follows has taken the seat by then; a heartbeat sent at once would take the processor from it.</summary>
     private static readonly TimeSpan AfterHandOver = TimeSpan.FromMilliseconds(20);
 
     private readonly LivingMembers _members = new(with.Clock);
     private readonly MemberRemoval _removal = new(with);
+    private readonly Wake _wake = new(with.Clock, with.Times.Slice) { Slack = with.Times.Slack.ToTicksOf(with.Clock) };
     private (Role Role, int Priority, string? Address)? _said;
-    private Completion _over;
-    private long _next;
     private CancellationTokenSource? _beating;
     private volatile bool _sayNow;
     private volatile bool _stops;
@@ -44,7 +43,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
     public void Refresh()
     {
         _sayNow = true;
-        Set();
+        _wake.Set();
     }
 
     /// <summary>
@@ -74,13 +73,19 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         }
     }
 
-    /// <summary>Ends when it was told to stop and has; in the context of whoever waits.</summary>
-    public async Task EndsAsync() => await _over.Task;
-
-    public async Task BeginAsync()
+    /// <summary>Sends heartbeats until <see cref="Stop"/> is called.</summary>
+    public async Task RunAsync()
     {
         await with.Threads.OffTheCallerAsync();
-        BeginTurns();
+        var (next, woken) = (0L, false);
+        while (!_stops)
+        {
+            if (IsDue(woken ? next : next - _wake.Slack))
+                next = await BeatAsync();
+            var removalAt = Removes ? _removal.DueAt : long.MaxValue;
+            // Stop sets the signal, so this wait cannot miss it.
+            woken = await _wake.WaitUntilAsync(Math.Min(Math.Min(next, removalAt), Interlocked.Read(ref _compareAt)));
+        }
     }
 
     /// <summary>Ends what is under way; nothing is sent after it but the leave.</summary>
@@ -89,14 +94,14 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         _stops = true;
         Interlocked.MemoryBarrier();
         _beating?.Cancel();
-        Set();
+        _wake.Set();
     }
 
     public async Task LeaveAsync()
     {
         try
         {
-            var me = with.Node.Self();
+            var me = source.Describe();
             // A courtesy to readers of the list: a store that is away must not hold up the end of the process for it.
             using var limit = new CancellationTokenSource(RequestBound.Leaving, Clock);
             await with.Store.LeaveAsync(me.Election, me.Id, limit.Token).Within(RequestBound.Leaving, Clock);
@@ -106,16 +111,6 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
             // The list forgets a silent member by itself after the node timeout.
             with.Health.Failed(exception);
         }
-    }
-
-    protected override async ValueTask<long?> TurnAsync(bool woken)
-    {
-        if (!_stops && IsDue(woken ? _next : _next - Slack))
-            _next = await BeatAsync();
-        if (!_stops)
-            return Math.Min(Math.Min(_next, Removes ? _removal.DueAt : long.MaxValue), Interlocked.Read(ref _compareAt));
-        _over.Set();
-        return null;
     }
 
     /// <summary>Says that the node is here, and answers when to say so next.</summary>
@@ -135,7 +130,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
                 return next;
             _sayNow = false;
             var isDue = _removal.TakeDue();
-            var said = with.Node.Self();
+            var said = source.Describe();
             var sent = Clock.GetTimestamp();
             var members = await with.Store.HeartbeatAsync(said, beating.Token).Within(Times.MembersBound, Clock, beating.Token);
             with.Health.HeartbeatEnded(wasRefused: false);
@@ -147,7 +142,7 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
 
             _said = WhatSays(said);
             _members.Hear(members, Period * 2);
-            with.Node.MembersHeard();
+            source.OnMembersUpdated();
             var removed = Removes ? await _removal.RunAsync(isDue, _turnedAt, beating.Token) : 0;
             _beating = null;
             // This node's own list shows it at once, those of others with their next heartbeats.
@@ -185,14 +180,14 @@ internal sealed class MemberHeartbeat(ElectionContext with) : Turns(with.Clock, 
         var at = Clock.After(time);
         if (at < Interlocked.Read(ref _compareAt))
             Interlocked.Exchange(ref _compareAt, at);
-        Set();
+        _wake.Set();
     }
 
     private bool SaysAnother()
     {
         try
         {
-            return WhatSays(with.Node.Self()) != _said;
+            return WhatSays(source.Describe()) != _said;
         }
         catch (Exception)
         {

@@ -4,7 +4,7 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>Keeps what is known of the seat: who leads, until when, and for how long nobody did.</summary>
-internal sealed class SeatObserver(ElectionContext with)
+internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener)
 {
     private readonly RetryPause _pause = new(with);
     private Sighting? _last;
@@ -215,7 +215,7 @@ internal sealed class SeatObserver(ElectionContext with)
             Volatile.Write(ref _last, sighting);
         }
 
-        with.Node.Saw(sighting, news);
+        listener.OnLeaseObserved(sighting, news);
     }
 
     /// <summary>

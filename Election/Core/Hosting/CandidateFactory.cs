@@ -3,7 +3,6 @@ using AspireElection.Jobs;
 using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
-using AspireElection.Testing;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -28,10 +27,9 @@ internal static class CandidateFactory
             return new Candidate(election, new InProcessStore(), options, logger);
         var store = services.GetKeyedService<IElectionStore>(election)
             ?? throw new InvalidOperationException($"Election '{election}' has no store: add one, such as .UseRedis() or .UseFile(folder).");
-        var candidate = new Candidate(election, services.GetKeyedService<StoreWrapper>(election)?.Around(store) ?? store, options, logger)
-        {
-            Startup = new HostStartup(services.GetService<IHostApplicationLifetime>(), store is IPeerStore { NeedsListener: true }, BootClock.Instance),
-        };
+        var candidate = new Candidate(election, services.GetKeyedService<StoreWrapper>(election)?.Around(store) ?? store, options, logger);
+        var capabilities = StoreCapabilities.Of(store);
+        candidate.JobClient.Startup = new HostStartup(services.GetService<IHostApplicationLifetime>(), capabilities.NeedsListener, BootClock.Instance);
         var jobs = services.GetKeyedServices<ILeaderJob>(election).ToList();
         JobValidation.ThrowIfInvalid(election, jobs);
         // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
@@ -39,11 +37,11 @@ internal static class CandidateFactory
         {
             jobs.Remove(migrations);
             var name = MigrationElection.NameOf(election, isTaken: name => services.GetServices<ElectionName>().Any(other => other.Value == name));
-            candidate.Migrator = new Migrator(candidate, migrations, new MigrationElection(name, candidate, options), store as IDatabaseStore);
+            candidate.JobClient.Migrator = new Migrator(candidate, migrations, new MigrationElection(name, candidate, options), store as IDatabaseStore);
         }
 
         var throttle = services.GetRequiredKeyedService<SemaphoreSlim>(nameof(TransitionRecorder));
-        LeaderWork.AddTo(candidate, jobs, options, throttle, (store as TestElection)?.JobClock ?? BootClock.Instance);
+        LeaderWork.AddTo(candidate, jobs, options, throttle, capabilities.JobClock ?? BootClock.Instance);
         services.GetRequiredService<Rehearsal>().For(options);
         return candidate;
     }

@@ -12,7 +12,7 @@ internal sealed class ElectionService(Elections elections, Rehearsal rehearsal) 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
         foreach (var candidate in elections.Candidates)
-            candidate.Startup?.OnStarting();
+            candidate.JobClient.Startup?.OnStarting();
         return Task.CompletedTask;
     }
 
@@ -24,8 +24,8 @@ internal sealed class ElectionService(Elections elections, Rehearsal rehearsal) 
             return Task.CompletedTask;
         foreach (var candidate in elections.Candidates)
         {
-            candidate.Startup?.OnStarted();
-            candidate.StartIfNew();
+            candidate.JobClient.Startup?.OnStarted();
+            candidate.Lifetime.TryStart();
         }
 
         rehearsal.Begin();

@@ -9,6 +9,8 @@ internal sealed class LateAnswers(IElectionStore store) : StoreBehind(store.Kind
 {
     public override string Promise => store.Promise;
 
+    internal override StoreCapabilities Capabilities => StoreCapabilities.Of(store);
+
     public override ValueTask DisposeAsync() => store.DisposeAsync();
 
     protected override async Task<IElectionStore> OpenAsync(CancellationToken cancellationToken)

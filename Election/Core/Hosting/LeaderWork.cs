@@ -15,7 +15,7 @@ internal static class LeaderWork
     /// <param name="clock">The clock by which jobs are due.</param>
     public static void AddTo(Candidate candidate, IReadOnlyList<ILeaderJob> jobs, ElectionOptions options, SemaphoreSlim throttle, TimeProvider clock)
     {
-        var (store, times, logger, migrator) = (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.Migrator);
+        var (store, times, logger, migrator) = (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.JobClient.Migrator);
         var runs = jobs.Select(job => new JobRun(job, store, candidate.Telemetry, clock, ElectionThreads.OfProcess, logger)).ToList();
         runs.ForEach(run => run.Settings.LogWarnings(candidate.Election));
         var recorder = new TransitionRecorder(store, times, BootClock.Instance, ElectionThreads.OfProcess, throttle, logger)
@@ -35,6 +35,6 @@ internal static class LeaderWork
             await migrator.Recorded.WaitAsync(held.Resigning);
             await leaderJobs.RunAsync(held);
         });
-        candidate.Jobs = leaderJobs;
+        candidate.JobClient.Jobs = leaderJobs;
     }
 }

@@ -83,7 +83,7 @@ internal sealed class Rehearsal(TimeProvider clock, ElectionThreads threads) : I
             await candidate.UntilLeadingAsync(stopping).WaitAsync(Limit, clock, stopping);
             await job.Ran.WaitAsync(Limit, clock, stopping);
             // It is renewed before it ends: so the loop takes both.
-            ((INode)candidate).Doubt();
+            candidate.Context.Node.Doubt();
             await candidate.ResignAsync(CancellationToken.None).WaitAsync(Limit, clock, stopping);
             Terms++;
         }

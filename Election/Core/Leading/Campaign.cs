@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection;
@@ -11,15 +12,17 @@ internal sealed class Campaign
 {
     private readonly ElectionContext _with;
     private readonly SeatObserver _observer;
+    private readonly FailoverPolicy _failover;
     private readonly RetryPause _pause;
     private Candidacy? _candidacy;
     private CancellationTokenSource? _standing;
     private int _suspensions;
 
-    public Campaign(ElectionContext with, SeatObserver observer)
+    public Campaign(ElectionContext with, SeatObserver observer, FailoverPolicy failover)
     {
         _with = with;
         _observer = observer;
+        _failover = failover;
         _pause = new RetryPause(with);
     }
 
@@ -115,7 +118,7 @@ internal sealed class Campaign
     /// starts in the future or long before the campaign shows that it uses a different one.
     /// </summary>
     private bool IsOfAnotherClock(Grant grant, long requestedAt) =>
-        _with.Store is not IStoreClock { Clock: not null } &&
+        StoreCapabilities.Of(_with.Store).Clock is null &&
         (grant.AnchoredAt > _with.Clock.GetTimestamp() || _with.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _with.Times.Lease);
 
     /// <summary>Releases the lease, so that other nodes do not wait for it, and throws.</summary>
@@ -136,7 +139,15 @@ internal sealed class Campaign
     /// <summary>The node as it stands now, with all that it knows of the seat.</summary>
     private Candidacy Present()
     {
-        var candidacy = _with.Node.Stand();
+        var (node, times) = (_with.Node, _with.Times);
+        node.IsTermInDoubt = false;
+        var candidacy = new Candidacy(_with.Election, node.Id, times.Lease, node.AdvertisedPriority, node.Address, _failover)
+        {
+            RetryPeriod = times.RetryPeriod,
+            ReplacesDisconnected = _failover.Mode.OnDisconnect == true,
+            WaitsForExpiry = _failover.Mode.OnDisconnect == false,
+            IsForMigrations = node.Purpose == CandidatePurpose.Migrations,
+        };
         var before = Interlocked.Exchange(ref _candidacy, candidacy);
         // After it can be told itself, so that nothing is missed in between.
         candidacy.SawToken(_observer.HighestTerm);

@@ -16,7 +16,7 @@ internal sealed class ElectionContext
         Random random,
         ILogger logger,
         ElectionTelemetry telemetry,
-        INode node)
+        LocalNode node)
     {
         Election = election;
         Store = store;
@@ -48,8 +48,7 @@ internal sealed class ElectionContext
 
     public ElectionTelemetry Telemetry { get; }
 
-    /// <summary>Who is told by its parts.</summary>
-    public INode Node { get; }
+    public LocalNode Node { get; }
 
     public StoreHealth Health { get; }
 }

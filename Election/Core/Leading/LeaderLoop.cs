@@ -13,6 +13,9 @@ internal sealed class LeaderLoop : IClockWatcher
     private static readonly TimeSpan LongestStop = TimeSpan.FromSeconds(2);
 
     private readonly ElectionContext _with;
+    private readonly ElectionEventPublisher _events;
+    private readonly MemberHeartbeat _heartbeat;
+    private readonly ICandidateWorkload _workload;
     private readonly Wake _wake;
     private Completion _over;
     private Task _work = Task.CompletedTask;
@@ -26,9 +29,12 @@ internal sealed class LeaderLoop : IClockWatcher
     private long? _drainEndsAt;
     private bool _reportedOverrun;
 
-    public LeaderLoop(ElectionContext with, Leadership leadership, Grant grant)
+    public LeaderLoop(ElectionContext with, Leadership leadership, Grant grant, ElectionEventPublisher events, MemberHeartbeat heartbeat, ICandidateWorkload workload)
     {
         _with = with;
+        _events = events;
+        _heartbeat = heartbeat;
+        _workload = workload;
         _wake = new Wake(Clock, Times.Slice) { Slack = Times.Slack.ToTicksOf(Clock) };
         _clockOffset = Clocks.Offset;
         StartedAt = _turnedAt = Clock.GetTimestamp();
@@ -38,7 +44,7 @@ internal sealed class LeaderLoop : IClockWatcher
 
     public Leadership Leadership { get; }
 
-    /// <summary>Whether the seat is given back at once when the leadership has ended: what is not urgent waits for <see cref="INode.GaveBack"/>.</summary>
+    /// <summary>Whether the seat is given back at once when the leadership has ended: what is not urgent waits for <see cref="MemberHeartbeat.GaveBack"/>.</summary>
     public bool GivesBack => _givesBack;
 
     /// <summary>Ends when the seat was given back or lost, and the work has ended.</summary>
@@ -162,7 +168,7 @@ internal sealed class LeaderLoop : IClockWatcher
         finally
         {
             if (_givesBack)
-                _with.Node.GaveBack();
+                _heartbeat.GaveBack();
         }
     }
 
@@ -187,7 +193,7 @@ internal sealed class LeaderLoop : IClockWatcher
             if (answer == RenewAnswer.Lost)
                 EndLost();
             else if (Leadership.Extend(sentAt + Times.Trust.ToTicksOf(Clock)))
-                SayRenewed();
+                _events.Renewed(Leadership);
         }
         catch (Exception thrown)
         {
@@ -201,12 +207,6 @@ internal sealed class LeaderLoop : IClockWatcher
                 Logger, Leadership.Term.Election, Leadership.Token, Leadership.TrustLeft.TotalMilliseconds, _with.Health.Trouble);
             _renewAt = Clock.After(Times.RenewPeriod / 4);
         }
-    }
-
-    private void SayRenewed()
-    {
-        ElectionLog.Renewed(Logger, Leadership.Term.Election, Leadership.Token);
-        _with.Node.Renewed(Leadership);
     }
 
     private void EndLost()
@@ -303,7 +303,7 @@ internal sealed class LeaderLoop : IClockWatcher
         if (_reportedOverrun || HasEnded || Clock.GetTimestamp() < _drainEndsAt)
             return;
         _reportedOverrun = true;
-        ElectionLog.WorkOutlivesTerm(Logger, Leadership.Term.Election, Leadership.Token, Times.DrainLimit.TotalSeconds, _with.Node.DescribeRunningWork());
+        ElectionLog.WorkOutlivesTerm(Logger, Leadership.Term.Election, Leadership.Token, Times.DrainLimit.TotalSeconds, _workload.DescribeRunningWork());
     }
 
     private void WakeAfterWork() => _ = _work.ContinueWith(

@@ -24,7 +24,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
             while (!await migrator.Recorded.CompletesWithinAsync(CheckInterval, Context.Clock, held.Resigning))
             {
                 held.Resigning.ThrowIfCancellationRequested();
-                if (migrator.HasFailed && node.HasOtherCandidate && await ShouldYieldAsync(held.Resigning))
+                if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(held.Resigning))
                 {
                     await YieldAsync();
                     return;
@@ -48,7 +48,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     private async Task YieldAsync()
     {
         using var recovered = new CancellationTokenSource();
-        await Task.WhenAny(node.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token), migrator.Recorded);
+        await Task.WhenAny(node.JobClient.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token), migrator.Recorded);
         await recovered.CancelAsync();
     }
 

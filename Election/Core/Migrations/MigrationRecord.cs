@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
@@ -51,7 +52,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         var main = JobRecord.From(entries, MigrationJob.JobName);
         var isListed = JobCatalog.From(entries)?.Jobs.ContainsKey(MigrationJob.JobName) == true;
         // A read makes quorum peers create a Raft group, so it needs evidence that the election has migrations.
-        if (ledger is ILeaseStore { Kind: "quorum" } && (main.IsSkipped || !isListed))
+        if (StoreCapabilities.Of(ledger).LedgerReadsNeedLeader && (main.IsSkipped || !isListed))
             return main;
         try
         {
@@ -67,7 +68,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     /// <summary>A quorum may be unable to read the ledger of an election until that has a leader, which this one usually lacks. The result is then null.</summary>
     private static async Task<IReadOnlyDictionary<string, string>?> TryReadOwnAsync(ILedger ledger, string migrationElection, CancellationToken cancellationToken)
     {
-        if (ledger is not ILeaseStore { Kind: "quorum" })
+        if (!StoreCapabilities.Of(ledger).LedgerReadsNeedLeader)
             return await ledger.ReadAsync(migrationElection, Key, cancellationToken);
         using var timeout = new CancellationTokenSource(QuorumTimeout, BootClock.Instance);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);

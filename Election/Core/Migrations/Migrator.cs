@@ -32,7 +32,7 @@ internal sealed class Migrator
     {
         (_node, _context, _job, _election) = (node, node.Context, job, election);
         Job = new JobRun(job, _context.Store, _context.Telemetry, _context.Clock, _context.Threads, _context.Logger);
-        Reader = new MigrationReader(_context, election.Name, job.Version, node.IsObserver ? null : database);
+        Reader = new MigrationReader(_context, election.Name, job.Version, node.Context.Node.IsObserver ? null : database);
         Recorded.ContinueWith(_ => CountWaiters(0), TaskScheduler.Default);
     }
 
@@ -122,7 +122,7 @@ internal sealed class Migrator
             _waiters += change;
             if (_waiters > 0)
             {
-                _suspension ??= _node.SuspendCampaign();
+                _suspension ??= _node.Loop.SuspendCampaign();
             }
             else if (Recorded.IsCompleted)
             {
@@ -138,7 +138,7 @@ internal sealed class Migrator
         {
             while (true)
             {
-                await (_node.IsObserver ? ObserveAsync(_stopping.Token) : MigrateAsync(_stopping.Token));
+                await (_node.Context.Node.IsObserver ? ObserveAsync(_stopping.Token) : MigrateAsync(_stopping.Token));
                 Reader.MarkRecorded();
                 _succeeded.TrySetResult();
                 await _runAgain.Task.WaitAsync(_stopping.Token);

@@ -7,7 +7,7 @@ namespace AspireElection;
 public sealed class Candidacy
 {
     private readonly Action? _renewNow;
-    private readonly INode? _node;
+    private readonly ICandidacyListener? _node;
     private Sighting? _lastSeen;
     private Sighting[] _known = [];
     private long _highestToken;
@@ -37,7 +37,7 @@ public sealed class Candidacy
     }
 
     /// <summary>A candidate's own, without a delegate for each.</summary>
-    internal Candidacy(string election, CandidateId id, TimeSpan leaseDuration, int priority, string? address, INode node)
+    internal Candidacy(string election, CandidateId id, TimeSpan leaseDuration, int priority, string? address, ICandidacyListener node)
         : this(election, id, leaseDuration, priority, address) => _node = node;
 
     /// <summary>The election's name.</summary>

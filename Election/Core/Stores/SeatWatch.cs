@@ -3,68 +3,71 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// How a seat is watched for its observers: a look at the beginning, after each <see cref="Sleeper.Set"/>, and when it has been quiet for too
-/// long. Whatever a look throws ends the watch and is told to its observers, who observe anew.
+/// Watches one lease for all its observers. It refreshes at the start, whenever <see cref="Signal"/> is set, and at the
+/// time that the last refresh returned. An exception ends the watch and is passed to the observers, which then retry.
 /// </summary>
-internal abstract class SeatWatch(ObservedSeat seat, TimeProvider clock) : Turns(clock, TimeSpan.FromSeconds(1)), ISeatWatch
+internal abstract class SeatWatch(ObservedSeat seat, TimeProvider clock) : ISeatWatch
 {
-    private volatile bool _over;
-    private CancellationTokenSource? _asking;
+    private volatile bool _isStopped;
+    private CancellationTokenSource? _request;
 
     public abstract Sighting? Newest { get; }
 
     protected ObservedSeat Seat => seat;
 
-    public void Begin() => BeginTurns();
+    /// <summary>Set it to request a refresh.</summary>
+    protected Wake Signal { get; } = new(clock, TimeSpan.FromSeconds(1));
+
+    public void Begin() => _ = Apart.Start(RunAsync);
 
     public void End()
     {
-        _over = true;
+        _isStopped = true;
         Interrupt();
     }
 
-    /// <summary>Listens, the first time; tells the <see cref="Seat"/> where there is news.</summary>
-    /// <param name="woken">False the first time, and when nothing was heard until the instant that the last look named.</param>
-    /// <returns>When to look again at the latest.</returns>
+    /// <summary>Subscribes on the first call, and notifies <see cref="Seat"/> of any change.</summary>
+    /// <param name="woken">False on the first call, and if the time that the last call returned was reached.</param>
+    /// <returns>The timestamp at which to refresh again if no notification arrives.</returns>
     protected abstract ValueTask<long> LookAsync(bool woken);
 
     protected abstract void StopListening();
 
-    /// <summary>For a request of a look: cancelled when nobody observes any more, and by <see cref="Interrupt"/>.</summary>
+    /// <summary>Returns a token for one request, canceled when the watch stops or is interrupted.</summary>
     protected CancellationToken BeginRequest()
     {
-        // Never disposed, because it may be cancelled in the moment in which the server answers.
-        var asking = new CancellationTokenSource();
-        Interlocked.Exchange(ref _asking, asking);
-        return _over ? throw new OperationCanceledException() : asking.Token;
+        // Not disposed, because another thread may cancel it just as the request completes.
+        var request = new CancellationTokenSource();
+        Interlocked.Exchange(ref _request, request);
+        return _isStopped ? throw new OperationCanceledException() : request.Token;
     }
 
-    /// <summary>Wakes the watch, also where it waits for an answer.</summary>
+    /// <summary>Requests a refresh, and cancels the request in flight.</summary>
     protected void Interrupt()
     {
-        Set();
-        _asking?.Cancel();
+        Signal.Set();
+        _request?.Cancel();
     }
 
-    protected sealed override async ValueTask<long?> TurnAsync(bool woken)
+    private async Task RunAsync()
     {
-        Exception? reason = null;
+        Exception? error = null;
         try
         {
-            if (!_over)
-                return await LookAsync(woken);
+            var woken = false;
+            while (!_isStopped)
+            {
+                var refreshAt = await LookAsync(woken);
+                _request = null;
+                woken = await Signal.WaitUntilAsync(refreshAt);
+            }
         }
         catch (Exception exception)
         {
-            reason = exception;
-        }
-        finally
-        {
-            _asking = null;
+            error = exception;
         }
 
         StopListening();
-        seat.End(reason);
-        return null;
+        seat.End(error);
     }
 }

@@ -10,10 +10,14 @@ namespace AspireElection.Stores;
 /// </summary>
 /// <param name="kind">The kind of store, as its own <see cref="ILeaseStore.Kind"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class StoreBehind(string kind) : IElectionStore
+public abstract class StoreBehind(string kind) : IElectionStore, IStoreCapabilities
 {
     /// <inheritdoc/>
     public string Kind => kind;
+
+    StoreCapabilities IStoreCapabilities.Capabilities => Capabilities;
+
+    internal virtual StoreCapabilities Capabilities => StoreCapabilities.Unknown;
 
     /// <inheritdoc/>
     public abstract string Promise { get; }

@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection;
@@ -8,7 +9,7 @@ namespace AspireElection;
 /// </summary>
 internal readonly struct StoreTime(IElectionStore store, TimeProvider own)
 {
-    private readonly TimeProvider _store = (store as IStoreClock)?.Clock ?? own;
+    private readonly TimeProvider _store = StoreCapabilities.Of(store).Clock ?? own;
 
     /// <summary>Both clocks, read so that conversions from this moment err towards earlier timestamps.</summary>
     public Moment Now => new(own.GetTimestamp(), _store.GetTimestamp());

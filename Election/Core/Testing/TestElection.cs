@@ -22,7 +22,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// <inheritdoc/>
     public override string Promise => "whom the test names leads";
 
-    internal TimeProvider JobClock => clock ?? BootClock.Instance;
+    internal override StoreCapabilities Capabilities { get; } = new() { JobClock = clock, LeaseEndsWithProcess = true };
 
     /// <summary>This node leads now. Who led before has lost the seat.</summary>
     /// <param name="node">Of a host: <c>host.GetElection("shop")</c>. It is started where it is not.</param>
@@ -58,7 +58,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         await using var fires = held.Lost.Register(lost.SetResult);
         Volatile.Write(ref _lost, held.Term);
         // It asks the store at once.
-        ((INode)node).Doubt();
+        node.Context.Node.Doubt();
         await lost.Task.WaitAsync(cancellationToken);
         await _store.ReleaseAsync(held.Term, cancellationToken);
     }
@@ -73,7 +73,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
-        if (node.FindJob(job) is not { } run)
+        if (node.JobClient.Find(job) is not { } run)
             throw new InvalidOperationException($"Node {node.Id.NodeId} has no job '{job}'.");
         var ended = new TaskCompletionSource<JobState>(TaskCreationOptions.RunContinuationsAsynchronously);
         // One that is under way by its schedule is not the one that is asked for.

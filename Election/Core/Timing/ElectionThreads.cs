@@ -48,7 +48,7 @@ internal abstract class ElectionThreads
 
         public override void Cancel(CancellationTokenSource source) => _cancellations.Cancel(source);
 
-        public override ValueTask OffTheCallerAsync() => ThreadPoolSwitch.OffTheCaller;
+        public override async ValueTask OffTheCallerAsync() => await Task.Yield();
 
         public override Task Start(Func<Task> work) => Start(work, TaskCreationOptions.DenyChildAttach);
 

@@ -6,22 +6,22 @@ namespace AspireElection.Timing;
 /// </summary>
 internal sealed class SleeperHeap
 {
-    private Sleeper[] _heap = new Sleeper[16];
+    private Wake[] _heap = new Wake[16];
     private int _count;
 
     /// <summary>Whose wait is over first; null where nobody waits.</summary>
-    public Sleeper? First => _count == 0 ? null : _heap[0];
+    public Wake? First => _count == 0 ? null : _heap[0];
 
     public int Count => _count;
 
-    public void Add(Sleeper sleeper)
+    public void Add(Wake sleeper)
     {
         if (_count == _heap.Length)
             Array.Resize(ref _heap, _count * 2);
         Rise(sleeper, _count++);
     }
 
-    public void Remove(Sleeper sleeper)
+    public void Remove(Wake sleeper)
     {
         var place = sleeper.Place;
         var last = _heap[--_count];
@@ -33,14 +33,14 @@ internal sealed class SleeperHeap
         Rise(last, last.Place);
     }
 
-    private void Rise(Sleeper sleeper, int place)
+    private void Rise(Wake sleeper, int place)
     {
         while (place > 0 && _heap[(place - 1) / 2] is var above && sleeper.Due < above.Due)
             place = Put(above, place, (place - 1) / 2);
         Put(sleeper, place, place);
     }
 
-    private void Sink(Sleeper sleeper, int place)
+    private void Sink(Wake sleeper, int place)
     {
         while ((place * 2) + 1 is var below && below < _count)
         {
@@ -54,7 +54,7 @@ internal sealed class SleeperHeap
         Put(sleeper, place, place);
     }
 
-    private int Put(Sleeper sleeper, int place, int then)
+    private int Put(Wake sleeper, int place, int then)
     {
         _heap[place] = sleeper;
         sleeper.Place = place;

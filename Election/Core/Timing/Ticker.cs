@@ -59,7 +59,7 @@ internal sealed class Ticker
     public bool HasCome(long timestamp) => _clock.GetTimestamp() >= timestamp;
 
     /// <summary>Somebody begins to wait; under the gate.</summary>
-    public void Begin(Sleeper sleeper, long due)
+    public void Begin(Wake sleeper, long due)
     {
         sleeper.Due = due;
         // A short wait, as the pause after a failure, keeps most of its length.
@@ -70,11 +70,11 @@ internal sealed class Ticker
     }
 
     /// <summary>Somebody waits no more; under the gate.</summary>
-    public void Leave(Sleeper sleeper) => _line.Remove(sleeper);
+    public void Leave(Wake sleeper) => _line.Remove(sleeper);
 
     private void Look()
     {
-        List<Sleeper>? over = null;
+        List<Wake>? over = null;
         lock (Gate)
         {
             _looksAt = long.MaxValue;
@@ -98,7 +98,7 @@ internal sealed class Ticker
             Tell(over);
     }
 
-    private void Tell(List<Sleeper>? over)
+    private void Tell(List<Wake>? over)
     {
         foreach (var sleeper in over ?? [])
             sleeper.End(false);

@@ -3,29 +3,75 @@ using System.Threading.Tasks.Sources;
 namespace AspireElection.Timing;
 
 /// <summary>
-/// A wait until a timestamp that can be cut short, to be awaited. One waits at a time; waiting allocates nothing and sets no
-/// timer of its own (<see cref="Ticker"/>).
+/// An auto-reset event that one loop at a time awaits until a timestamp. Waiting does not allocate, and all signals of
+/// a clock share one timer (<see cref="Ticker"/>).
 /// </summary>
-/// <param name="clock">Whose timestamps are waited for.</param>
-/// <param name="slice">The longest time without a look at the clock while somebody waits.</param>
+/// <param name="clock">The clock of the timestamps.</param>
+/// <param name="slice">The maximum time between two reads of the clock during a wait.</param>
 /// <param name="onTheSpot">
-/// Whether what waits goes on within <see cref="Sleeper.Set"/>, up to where it waits next: a turn in line need not wait for another thread.
-/// Else it goes on elsewhere, because the deadline thread, for one, has to go on itself.
+/// Whether <see cref="Set"/> runs the waiter's continuation inline, which saves a thread switch in a handover. Must be
+/// false if a thread that must not be delayed, such as the deadline thread, sets the signal.
 /// </param>
-internal sealed class Wake(TimeProvider clock, TimeSpan slice, bool onTheSpot = false) : Sleeper(clock, slice), IValueTaskSource<bool>
+internal sealed class Wake(TimeProvider clock, TimeSpan slice, bool onTheSpot = false) : IValueTaskSource<bool>
 {
+    private readonly Ticker _ticker = Ticker.Of(clock, slice);
     private ManualResetValueTaskSourceCore<bool> _waiting;
+    private bool _isSet;
 
-    /// <summary>Waits until the timestamp or until <see cref="Sleeper.Set"/>.</summary>
-    /// <returns>True when it was set.</returns>
-    public ValueTask<bool> WaitUntilAsync(long timestamp)
+    /// <summary>
+    /// How early a wait may end, in ticks of the clock, if there are many waits. Waits that are due at about the same
+    /// time then end together, so that their store requests are batched and the processor wakes once.
+    /// </summary>
+    public long Slack { get; init; }
+
+    /// <summary>The timestamp that is awaited. Set by the ticker.</summary>
+    internal long Due { get; set; }
+
+    /// <summary>The timestamp from which the wait may end together with others. Set by the ticker.</summary>
+    internal long Earliest { get; set; }
+
+    /// <summary>The index in the ticker's heap, or -1 if there is no wait.</summary>
+    internal int Place { get; set; } = -1;
+
+    /// <summary>Ends the current wait. If there is none, the next wait returns immediately.</summary>
+    public void Set()
     {
-        // Before: the wait may be over before its beginning has returned.
-        _waiting.Reset();
-        return Sleep(timestamp) is { } wasSet ? new ValueTask<bool>(wasSet) : new ValueTask<bool>(this, _waiting.Version);
+        lock (_ticker.Gate)
+        {
+            if (Place < 0)
+            {
+                _isSet = true;
+                return;
+            }
+
+            _ticker.Leave(this);
+        }
+
+        End(true);
     }
 
-    internal override void End(bool wasSet)
+    /// <summary>Waits until the timestamp or until <see cref="Set"/> is called.</summary>
+    /// <returns>True if the signal was set, and false if the timestamp was reached.</returns>
+    public ValueTask<bool> WaitUntilAsync(long timestamp)
+    {
+        lock (_ticker.Gate)
+        {
+            if (_isSet)
+            {
+                _isSet = false;
+                return new ValueTask<bool>(true);
+            }
+
+            if (_ticker.HasCome(timestamp))
+                return new ValueTask<bool>(false);
+            _waiting.Reset();
+            _ticker.Begin(this, timestamp);
+            return new ValueTask<bool>(this, _waiting.Version);
+        }
+    }
+
+    /// <summary>Completes the wait. Call it outside the ticker's lock: the continuation may run inline.</summary>
+    internal void End(bool wasSet)
     {
         _waiting.RunContinuationsAsynchronously = !(wasSet && onTheSpot);
         _waiting.SetResult(wasSet);
@@ -35,6 +81,7 @@ internal sealed class Wake(TimeProvider clock, TimeSpan slice, bool onTheSpot = 
 
     ValueTaskSourceStatus IValueTaskSource<bool>.GetStatus(short token) => _waiting.GetStatus(token);
 
-    void IValueTaskSource<bool>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource<bool>.OnCompleted(
+        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _waiting.OnCompleted(continuation, state, token, flags);
 }

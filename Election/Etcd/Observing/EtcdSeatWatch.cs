@@ -12,7 +12,7 @@ internal sealed class EtcdSeatWatch(EtcdCalls calls, TimeProvider clock, SeatCac
     {
         if (_terms is null)
         {
-            cache.Listen(this);
+            cache.Listen(Signal);
             _terms = watchTerms();
             // First: whatever changes after the look is heard.
             await _terms.BegunAsync(BeginRequest());
@@ -33,5 +33,5 @@ internal sealed class EtcdSeatWatch(EtcdCalls calls, TimeProvider clock, SeatCac
         return staleAt;
     }
 
-    protected override void StopListening() => cache.StopListening(this);
+    protected override void StopListening() => cache.StopListening(Signal);
 }

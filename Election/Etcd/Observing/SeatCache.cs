@@ -9,7 +9,7 @@ internal sealed class SeatCache(TimeProvider clock)
     private const long ForeignSeconds = 60;
 
     private readonly Lock _gate = new();
-    private readonly HashSet<Sleeper> _listeners = [];
+    private readonly HashSet<Wake> _listeners = [];
     private TermRecord? _term;
     private Place? _first;
     private bool _firstIsKnown;
@@ -33,13 +33,13 @@ internal sealed class SeatCache(TimeProvider clock)
         }
     }
 
-    public void Listen(Sleeper listener)
+    public void Listen(Wake listener)
     {
         lock (_gate)
             _listeners.Add(listener);
     }
 
-    public void StopListening(Sleeper listener)
+    public void StopListening(Wake listener)
     {
         lock (_gate)
             _listeners.Remove(listener);

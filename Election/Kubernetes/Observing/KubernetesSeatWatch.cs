@@ -10,8 +10,8 @@ internal sealed class KubernetesSeatWatch(SeatCache cache, TimeProvider clock, O
 
     protected override ValueTask<long> LookAsync(bool woken)
     {
-        cache.Listen(this);
-        if (cache.CurrentFor(this) is { } newest && newest != _told)
+        cache.Listen(Signal);
+        if (cache.CurrentFor(Signal) is { } newest && newest != _told)
         {
             _told = newest;
             Seat.Tell();
@@ -20,5 +20,5 @@ internal sealed class KubernetesSeatWatch(SeatCache cache, TimeProvider clock, O
         return new(long.MaxValue);
     }
 
-    protected override void StopListening() => cache.StopListening(this);
+    protected override void StopListening() => cache.StopListening(Signal);
 }

@@ -19,7 +19,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
     private readonly Lock _gate = new();
 
     /// <summary>Each with what ended its watch.</summary>
-    private readonly Dictionary<Sleeper, StoreUnavailableException?> _listeners = [];
+    private readonly Dictionary<Wake, StoreUnavailableException?> _listeners = [];
 
     private CancellationTokenSource? _watching;
     private SeatView? _newest;
@@ -32,7 +32,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
     private TimeProvider Clock => api.Clock;
 
     /// <summary>Wakes the listener at each new version, and when the server is away. Does nothing for one that listens.</summary>
-    public void Listen(Sleeper listener)
+    public void Listen(Wake listener)
     {
         lock (_gate)
         {
@@ -44,7 +44,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
     }
 
-    public void StopListening(Sleeper listener)
+    public void StopListening(Wake listener)
     {
         CancellationTokenSource? last = null;
         lock (_gate)
@@ -62,7 +62,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
     /// taken in vain then, and again by the server once it goes on, for somebody who has long given up.
     /// </summary>
     /// <exception cref="StoreUnavailableException">The server is away, and this listener hears nothing any more.</exception>
-    public SeatView? CurrentFor(Sleeper listener)
+    public SeatView? CurrentFor(Wake listener)
     {
         lock (_gate)
             return _listeners[listener] is { } failure ? throw failure : _isCurrent ? _newest : null;

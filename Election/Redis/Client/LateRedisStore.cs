@@ -14,6 +14,8 @@ internal sealed class LateRedisStore(Func<IConnectionMultiplexer> connect, Func<
     private readonly Lock _gate = new();
     private Task<IElectionStore>? _store;
 
+    internal override StoreCapabilities Capabilities { get; } = new() { DisconnectFailover = DisconnectFailover.OptIn };
+
     public override string Promise => RedisStore.PromiseOf(confirmByReplicas);
 
     public override async ValueTask DisposeAsync()

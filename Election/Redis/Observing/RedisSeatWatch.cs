@@ -28,7 +28,7 @@ internal sealed class RedisSeatWatch(RedisCalls calls, ObservedSeat seat) : Seat
     public void ConnectionBroke()
     {
         _broken = true;
-        Set();
+        Signal.Set();
     }
 
     public void ConnectionCameBack()

@@ -28,8 +28,8 @@ internal sealed class JobNodes(SimulatedWorld world)
     {
         var (candidate, way) = Nodes.New(nodeId);
         var runs = jobs.Select(job => new JobRun(job, way, candidate.Telemetry, clock, world.Threads, NullLogger.Instance)).ToList();
-        candidate.Jobs = new LeaderJobs(runs, way, clock, TimeSpan.FromSeconds(1), NullLogger.Instance);
-        candidate.AddWork(candidate.Jobs.RunAsync);
+        candidate.JobClient.Jobs = new LeaderJobs(runs, way, clock, TimeSpan.FromSeconds(1), NullLogger.Instance);
+        candidate.AddWork(candidate.JobClient.Jobs.RunAsync);
         return (candidate, way);
     }
 

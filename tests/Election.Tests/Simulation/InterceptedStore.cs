@@ -1,7 +1,9 @@
+using AspireElection.Stores;
+
 namespace AspireElection.Tests.Simulation;
 
 /// <summary>A real store with faults on the way to it: what a test sets is called instead of the store.</summary>
-internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
+internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, IStoreCapabilities
 {
     public Func<Func<ValueTask<RenewAnswer>>, CancellationToken, ValueTask<RenewAnswer>>? OnRenew { get; set; }
 
@@ -35,6 +37,8 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
     public Candidacy? Candidacy { get; private set; }
 
     public string Kind => store.Kind;
+
+    public StoreCapabilities Capabilities { get; } = StoreCapabilities.Of(store) with { Clock = null };
 
     public string Promise => store.Promise;
 

@@ -71,7 +71,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         if (Schedule.Version is null && record.Runs is [.., { Outcome: JobRun.Done }])
             return true;
         _log.Report(
-            node.IsObserver ? $"this node is an observer, so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}"
+            node.Context.Node.IsObserver ? $"this node is an observer, so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}"
             : node.Leadership is { } held ? ActAsLeader(held, entries, record, cancellationToken)
             : ActAsFollower(entries, record));
         return false;
@@ -82,12 +82,12 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     {
         var failed = Array.Find(_required, name => JobRecord.From(entries, name).Runs.Any(run => run.Term == held.Token && run.Outcome == JobRun.Failed));
         var blocksOtherWork = _handoverRequest is not null || jobs.Admission is { AdmitsAll: false };
-        if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted && node.HasOtherCandidate)
+        if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted && node.Loop.HasOtherCandidate)
         {
             WithdrawRequest();
             var backoff = new JobRetry { FirstPause = HandoverTime, LongestPause = HandoverTime * 30 }.PauseAfter(++_failedHandovers)!.Value;
             _nextRequestAt = Clock.After(backoff);
-            _yielding = node.YieldLeadershipAsync(failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed", backoff, cancellationToken);
+            _yielding = node.JobClient.YieldLeadershipAsync(failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed", backoff, cancellationToken);
         }
 
         return failed is not null && failed != job.Name ? $"job '{failed}', which runs before it, failed" : Describe(record);
@@ -108,7 +108,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
 
         if (Clock.GetTimestamp() < _nextRequestAt)
             return $"{Describe(record)}; this node backs off before it requests the leadership again";
-        _handoverRequest ??= node.RequestHandover();
+        _handoverRequest ??= node.Loop.RequestHandover();
         return $"the build of the leader, {leader.NodeId}, does not have this job or version, so this node has requested a handover";
     }
 

@@ -19,7 +19,7 @@ internal sealed class FileSeatWatch(ISeatFolder folder, TermFiles terms, TimePro
 
     protected override async ValueTask<long> LookAsync(bool woken)
     {
-        _listening ??= folder.Listen(Set);
+        _listening ??= folder.Listen(Signal.Set);
         var last = await terms.LookAsync();
         // Nothing is told of a term whose holder has not written yet: it may still withdraw.
         if (_told is null || (!last.SameAs(_told) && (last.Number == 0 || last.Record is not null)))

@@ -18,7 +18,7 @@ namespace AspireElection.Stores.Files;
 /// </remarks>
 /// <param name="directory">The store lives in its subfolder <c>aspire-election</c>, made when first used.</param>
 /// <param name="clock">Decides when a lease ends; its wall clock numbers the terms and dates the members.</param>
-public sealed class FileStore(string directory, TimeProvider clock) : IElectionStore, IStoreClock
+public sealed class FileStore(string directory, TimeProvider clock) : IElectionStore, IStoreCapabilities
 {
     private readonly StoreFolder _folder = new(directory, clock);
     private readonly ConcurrentDictionary<string, Files> _elections = new(StringComparer.Ordinal);
@@ -64,7 +64,8 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public string Kind => "file";
 
-    TimeProvider IStoreClock.Clock => clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = clock };
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

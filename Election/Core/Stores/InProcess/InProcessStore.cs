@@ -13,7 +13,7 @@ namespace AspireElection.Stores.InProcess;
 /// <param name="dropped">
 /// Called with the election's name for each sighting that an observer lost because it was slow; must not block.
 /// </param>
-public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null) : IElectionStore, IStoreClock
+public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null) : IElectionStore, IStoreCapabilities
 {
     /// <summary>Elections within one process.</summary>
     public InProcessStore()
@@ -27,7 +27,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     /// <inheritdoc/>
     public string Kind => "memory";
 
-    TimeProvider IStoreClock.Clock => clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = clock, LeaseEndsWithProcess = true };
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

@@ -18,40 +18,40 @@ internal sealed class DeathWatch
     private static readonly ConcurrentDictionary<string, DeathWatch> Watches = new(StringComparer.Ordinal);
 
     private readonly Lock _gate = new();
-    private readonly HashSet<Candidate> _followers = [];
+    private readonly HashSet<FailoverPolicy> _followers = [];
     private bool _hasBegun;
     private bool _hasEnded;
 
     /// <summary>Tells a candidate when the process with this socket has ended. Where that cannot be known, nothing is told.</summary>
-    public static void Follow(string life, Candidate candidate)
+    public static void Follow(string life, FailoverPolicy follower)
     {
         if (life == LifeSocket.Name)
             return;
-        while (!Watches.GetOrAdd(life, static _ => new DeathWatch()).TryJoin(life, candidate))
+        while (!Watches.GetOrAdd(life, static _ => new DeathWatch()).TryJoin(life, follower))
         {
             // It ended in this very moment, and is taken off the list before.
         }
     }
 
     /// <summary>The candidate is stopped, or follows another process.</summary>
-    public static void Leave(string life, Candidate candidate)
+    public static void Leave(string life, FailoverPolicy follower)
     {
         if (!Watches.TryGetValue(life, out var watch))
             return;
         lock (watch._gate)
-            watch._followers.Remove(candidate);
+            watch._followers.Remove(follower);
     }
 
     /// <summary>Whether the process with this socket is gone now; false in doubt. For the history alone: a child of it may work on.</summary>
     public static bool IsGone(string life) => life != LifeSocket.Name && LifeSocket.OwnerOf(life)?.IsGone() == true;
 
-    private bool TryJoin(string life, Candidate candidate)
+    private bool TryJoin(string life, FailoverPolicy follower)
     {
         lock (_gate)
         {
             if (_hasEnded)
                 return false;
-            _followers.Add(candidate);
+            _followers.Add(follower);
             if (!_hasBegun)
                 _ = Apart.Start(() => RunAsync(life));
             _hasBegun = true;
@@ -63,15 +63,15 @@ internal sealed class DeathWatch
     {
         var died = await HasEndedAsync(life);
         Watches.TryRemove(life, out _);
-        Candidate[] followers;
+        FailoverPolicy[] followers;
         lock (_gate)
         {
             _hasEnded = true;
             followers = died ? [.. _followers] : [];
         }
 
-        foreach (var candidate in followers)
-            candidate.LeaderDied(life);
+        foreach (var follower in followers)
+            follower.OnProcessExited(life);
     }
 
     /// <summary>Waits for the end of the process with this socket. False: that cannot be seen from here, or no more.</summary>

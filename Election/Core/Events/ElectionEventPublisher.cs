@@ -1,0 +1,141 @@
+using System.Runtime.CompilerServices;
+using AspireElection.History;
+using AspireElection.Telemetry;
+
+namespace AspireElection;
+
+/// <summary>
+/// Publishes a candidate's transitions to subscriptions, callbacks, announcements, logs and metrics. Each channel is
+/// created when it is first used, because a process may have thousands of elections without listeners.
+/// </summary>
+internal sealed class ElectionEventPublisher(ElectionContext context, Announcements? shared)
+{
+    private const int ChangesKept = 256;
+
+    private readonly LocalLeaderMonitor? _localLeader = shared is null || context.Node.IsObserver
+        ? null
+        : new LocalLeaderMonitor(shared, context.Node.Id, context.Times.Trust, context.Clock);
+
+    private Announcements? _announcements = shared;
+    private FanOut<ElectionChange>? _changes;
+    private CallbackLoop? _callbacks;
+
+    public Announcements Announcements
+    {
+        get
+        {
+            if (Volatile.Read(ref _announcements) is { } existing)
+                return existing;
+            var created = new Announcements(context.Election);
+            if (Interlocked.CompareExchange(ref _announcements, created, null) is { } winner)
+                return winner;
+            // A term that started before the channel existed has not been announced yet.
+            if (Node.Leadership is { } held)
+            {
+                created.Lead(Node.AsLeader(held));
+                if (!held.IsTrusted)
+                    created.End(held.Token);
+            }
+
+            return created;
+        }
+    }
+
+    private LocalNode Node => context.Node;
+
+    private FanOut<ElectionChange> Changes
+    {
+        get
+        {
+            if (Volatile.Read(ref _changes) is { } existing)
+                return existing;
+            var created = new FanOut<ElectionChange>(ChangesKept, context.Telemetry.ChangeDropped);
+            return Interlocked.CompareExchange(ref _changes, created, null) ?? created;
+        }
+    }
+
+    public Subscription<ElectionChange> Subscribe() => Changes.Subscribe();
+
+    public async IAsyncEnumerable<ElectionChange> ReadAllAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var changes = Subscribe();
+        await foreach (var change in changes.ReadAsync(cancellationToken))
+            yield return change;
+    }
+
+    public void StartCallbacks(ElectionCallbacks callbacks, Func<bool> isContending)
+    {
+        _callbacks = new CallbackLoop(context, Subscribe(), callbacks, isContending);
+        _callbacks.Start();
+    }
+
+    /// <summary>Acknowledges the heartbeats of a leader in this process, if the announcements are shared.</summary>
+    public Task MonitorLocalLeaderAsync(CancellationToken stopping) =>
+        _localLeader is { } monitor ? context.Threads.Start(() => monitor.RunAsync(stopping)) : Task.CompletedTask;
+
+    /// <summary>Whether the leader runs in this process and has stopped announcing heartbeats.</summary>
+    public bool MissesHeartbeatsOf(Leader leader) => _localLeader?.Misses(leader) == true;
+
+    public void CampaignStarted(string guarantee) =>
+        ElectionLog.Stands(context.Logger, Node.Id.NodeId, context.Election, context.Store.Kind, guarantee);
+
+    public void BecameLeader(Leadership leadership) =>
+        Publish(new ElectionChange.BecameLeader(context.Clock.GetUtcNow(), leadership));
+
+    public void Announce(Leadership leadership) => Volatile.Read(ref _announcements)?.Lead(Node.AsLeader(leadership));
+
+    public void RecordTermStart(Leadership leadership, Succession succession)
+    {
+        context.Telemetry.BecameLeader(leadership, succession);
+        ElectionLog.BecameLeader(context.Logger, Node.Id.NodeId, context.Election, leadership.Token);
+    }
+
+    public void Renewed(Leadership leadership)
+    {
+        ElectionLog.Renewed(context.Logger, context.Election, leadership.Token);
+        Volatile.Read(ref _announcements)?.Beat(Node.AsLeader(leadership));
+    }
+
+    public void WithdrawAnnouncement(Leadership leadership) => Volatile.Read(ref _announcements)?.End(leadership.Token);
+
+    public void LostLeadership(Leadership leadership, LossReason reason, DateTimeOffset at)
+    {
+        context.Telemetry.LostLeadership(at - leadership.Since, reason);
+        ElectionLog.LostLeadership(
+            context.Logger, Node.Id.NodeId, context.Election, leadership.Token, ElectionTelemetry.Text(reason));
+        Publish(new ElectionChange.LostLeadership(at, leadership, reason));
+        Publish(new ElectionChange.Leaderless(at));
+    }
+
+    /// <param name="leader">The observed leader, or null if the lease is free.</param>
+    /// <param name="isSameTerm">Whether this node had lost sight of the leader and now observes its term again.</param>
+    public void LeaderChanged(Leader? leader, bool isSameTerm)
+    {
+        var now = context.Clock.GetUtcNow();
+        if (leader is null)
+        {
+            Publish(new ElectionChange.Leaderless(now));
+        }
+        else if (isSameTerm)
+        {
+            Publish(new ElectionChange.LeaderAgain(now, leader));
+        }
+        else
+        {
+            // RecordTermStart logs this node's own terms.
+            if (leader.Incarnation != Node.Id.Incarnation)
+                ElectionLog.NewLeader(context.Logger, leader.NodeId, context.Election, leader.Term);
+            Publish(new ElectionChange.NewLeader(now, leader));
+        }
+    }
+
+    /// <summary>Ends all subscriptions, and waits briefly for the remaining callbacks.</summary>
+    public Task CompleteAsync()
+    {
+        Changes.Complete();
+        return _callbacks?.EndAsync() ?? Task.CompletedTask;
+    }
+
+    private void Publish(ElectionChange change) => Volatile.Read(ref _changes)?.Publish(change);
+}

@@ -1,0 +1,25 @@
+using AspireElection.Neighbours;
+using AspireElection.Stores;
+using AspireElection.Timing;
+
+namespace AspireElection;
+
+/// <summary>The evidence on which a candidate replaces a leader before its lease has expired.</summary>
+/// <param name="OnProcessExit">Whether to watch the process of a leader on the same machine.</param>
+/// <param name="OnDisconnect">Whether a closed connection ends a term. Null leaves it to the store's default.</param>
+internal readonly record struct FailoverMode(bool OnProcessExit, bool? OnDisconnect)
+{
+    /// <summary>The name by which other nodes watch this process, or null if they do not.</summary>
+    public string? LivenessSocketName => OnProcessExit ? LifeSocket.Name : null;
+
+    public static FailoverMode Of(
+        ElectionOptions options, IElectionStore store, ElectionThreads threads, CandidatePurpose purpose)
+    {
+        // The nodes of a simulation or of the warm-up have no separate processes to watch.
+        var isRealNode = threads == ElectionThreads.OfProcess && purpose != CandidatePurpose.WarmUp;
+        var leaseOutlivesProcess = !StoreCapabilities.Of(store).LeaseEndsWithProcess;
+        return new FailoverMode(
+            options is { ReplacesDeadAtOnce: true, Observer: false } && isRealNode && leaseOutlivesProcess,
+            options.FailoverOnDisconnect ?? (options.ReplacesDisconnectedAtOnce ? true : null));
+    }
+}

@@ -1,0 +1,123 @@
+using AspireElection.History;
+using AspireElection.Neighbours;
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection;
+
+/// <summary>
+/// Decides when a term ends before its lease expires: when the leader's process exits, or when its connection closes.
+/// </summary>
+/// <remarks>
+/// A follower that sees the leader's process exit releases exactly that leader's term, and the store then elects a
+/// successor as after any release. This is safe because a process that has exited cannot act as a leader.
+/// </remarks>
+internal sealed class FailoverPolicy(ElectionContext context, SeatObserver observer, FailoverMode mode)
+    : ICandidacyListener
+{
+    private string? _watchedProcess;
+    private long _lastFailoverAt = long.MinValue;
+    private volatile bool _isDisabled;
+
+    public FailoverMode Mode => mode;
+
+    /// <summary>The store's guarantee, with the exception that failover on disconnect makes to it.</summary>
+    public string Guarantee => StoreCapabilities.Of(context.Store).FailsOverOnDisconnect(mode.OnDisconnect)
+        ? $"{context.Store.Promise}; two leaders are possible if the server sees a leader's connection close and the " +
+            "leader does not (set FailoverOnDisconnect to false to prevent this)"
+        : context.Store.Promise;
+
+    /// <summary>A candidate that stops does not replace other leaders.</summary>
+    public void Disable() => _isDisabled = true;
+
+    /// <summary>Watches this leader's process instead of the previous one, if it runs on this machine.</summary>
+    public void WatchProcessOf(Leader leader)
+    {
+        if (!mode.OnProcessExit || leader.Incarnation == context.Node.Id.Incarnation)
+            return;
+        var socketName = LifeSocket.In(leader.Incarnation);
+        if (Interlocked.Exchange(ref _watchedProcess, socketName) is { } previous && previous != socketName)
+            DeathWatch.Leave(previous, this);
+        if (socketName is not null)
+            DeathWatch.Follow(socketName, this);
+    }
+
+    public void StopWatchingProcess()
+    {
+        if (_watchedProcess is { } socketName)
+            DeathWatch.Leave(socketName, this);
+    }
+
+    /// <summary>Called when the process that owns this liveness socket has exited.</summary>
+    public void OnProcessExited(string socketName)
+    {
+        if (_isDisabled || observer.Last?.Leader is not { } leader || LifeSocket.In(leader.Incarnation) != socketName)
+            return;
+        // The cause is recorded even if another follower releases the lease, because this node may be the successor.
+        observer.SawEnd(leader.Term, "died");
+        if (TryStartFailover())
+            _ = Apart.Start(() => ReleaseTermOfAsync(leader));
+    }
+
+    /// <summary>Describes how the previous term ended, for the history and for telemetry.</summary>
+    /// <remarks>
+    /// Another follower may have seen the exit first and released the lease, which must not be recorded as a planned
+    /// handover. The check happens at the grant, because a leader that did hand over may exit a moment later.
+    /// </remarks>
+    public Succession SuccessionAt(Grant grant)
+    {
+        var seen = observer.Before(grant);
+        var hasExited = mode.OnProcessExit &&
+            seen is { Ended: null, Previous: { } previous } &&
+            LifeSocket.In(previous.Incarnation) is { } socketName &&
+            DeathWatch.IsGone(socketName);
+        return hasExited ? seen with { Ended = "died" } : seen;
+    }
+
+    public void Doubt() => context.Node.Doubt();
+
+    public void Disconnected(Term term)
+    {
+        // A successor is about to lead, so step down on this thread. The leader loop may be waiting for a response.
+        if (context.Node.LeaderLoop?.Leadership is { } held && held.Term == term && held.End(LossReason.Lost))
+            ElectionLog.Disconnected(context.Logger, context.Store.Kind, context.Election, term.Token);
+    }
+
+    public bool MayReplace(Leader leader)
+    {
+        if (_isDisabled || !TryStartFailover())
+            return false;
+        observer.SawEnd(leader.Term, "disconnected");
+        ElectionLog.ReplacesDisconnected(context.Logger, leader.NodeId, context.Election, leader.Term);
+        return true;
+    }
+
+    public void CannotReplace(string error) => ElectionLog.CannotReplace(context.Logger, context.Election, error);
+
+    /// <summary>
+    /// Refuses an early failover within one lease duration of the previous crash. Whatever crashed one leader may crash
+    /// each successor, and waiting for the lease slows that cascade.
+    /// </summary>
+    private bool TryStartFailover()
+    {
+        var now = context.Clock.GetTimestamp();
+        var previous = Interlocked.Exchange(ref _lastFailoverAt, now);
+        return previous == long.MinValue || now - previous >= context.Times.Lease.ToTicksOf(context.Clock);
+    }
+
+    private async Task ReleaseTermOfAsync(Leader exited)
+    {
+        try
+        {
+            using var timeout = new CancellationTokenSource(context.Times.Lease, context.Clock);
+            var term = new Term(context.Election, new CandidateId(exited.NodeId, exited.Incarnation), exited.Term);
+            await context.Store.ReleaseAsync(term, timeout.Token);
+            ElectionLog.ReplacesDead(context.Logger, exited.NodeId, context.Election, exited.Term);
+        }
+        catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
+        {
+            // The term then ends when its lease expires.
+        }
+    }
+}

@@ -1,0 +1,112 @@
+using AspireElection.Hosting;
+using AspireElection.Migrations;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Runs and awaits the jobs of a candidate, and holds back other leader work until the migrations have succeeded and
+/// the host has started.
+/// </summary>
+internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
+{
+    private JobAdmission? _admission;
+
+    /// <summary>Null if the election has no jobs.</summary>
+    public LeaderJobs? Jobs { get; set; }
+
+    /// <summary>Null if the election has no migrations to run.</summary>
+    public Migrator? Migrator { get; set; }
+
+    /// <summary>Null if the candidate does not belong to a host.</summary>
+    public HostStartup? Startup { get; set; }
+
+    public JobRun? Find(string job) =>
+        job == MigrationJob.JobName && Migrator is { } migrator ? migrator.Job : Jobs?.RunOf(job);
+
+    /// <inheritdoc cref="Candidate.TryRunJob"/>
+    public bool TryRun(string job)
+    {
+        if (Migrator is not { } migrator || job != MigrationJob.JobName)
+            return candidate.IsLeader && Jobs?.TryRun(job) == true;
+        if (candidate.Leadership is not { ToldToStopBecause: null })
+            return false;
+        migrator.RunAgain();
+        return true;
+    }
+
+    /// <inheritdoc cref="Candidate.WaitForJobAsync"/>
+    public async Task WaitAsync(string job, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        if (BuildTool.IsRunning)
+            return;
+        var run = Find(job) ??
+            throw new ArgumentException($"Election '{candidate.Election}' has no job '{job}' on this node", nameof(job));
+        if (Startup is { } startup)
+            await startup.SuperviseAsync(candidate, token => WaitAsync(run, token), cancellationToken);
+        else
+            await WaitAsync(run, cancellationToken);
+    }
+
+    /// <summary>Waits for a term in which the migrations are done, and holds it for the caller.</summary>
+    public async Task<Leadership> CampaignAsync(CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        while (true)
+        {
+            var held = await candidate.UntilLeadingAsync(cancellationToken);
+            if (Migrator is not { Recorded.IsCompleted: false } migrator)
+                return held.Hold();
+            await Task.WhenAny(migrator.Recorded, held.Told).WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Logs the reason, and lets another node lead for at most the duration.</summary>
+    public Task YieldLeadershipAsync(string reason, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        JobLog.Yielding(candidate.Context.Logger, candidate.Id.NodeId, candidate.Election, reason);
+        return candidate.Lifetime.YieldLeadershipAsync(duration, cancellationToken);
+    }
+
+    Func<Leadership, Task> ICandidateWorkload.Gate(Func<Leadership, Task> work)
+    {
+        if (Migrator is null && _admission is null)
+            return work;
+        return async held =>
+        {
+            await Task.WhenAll(Migrator?.Recorded ?? Task.CompletedTask, _admission?.AllAdmitted ?? Task.CompletedTask)
+                .WaitAsync(held.Resigning);
+            if (held.IsTrusted)
+                await work(held);
+        };
+    }
+
+    void ICandidateWorkload.AdmitAll() => _admission?.AdmitAll();
+
+    void ICandidateWorkload.OnStarted() => Migrator?.Prepare();
+
+    Task ICandidateWorkload.StopAsync() => Migrator?.StopAsync() ?? Task.CompletedTask;
+
+    string ICandidateWorkload.DescribeRunningWork() =>
+        Jobs?.All.Where(job => job.IsRunning).Select(job => $"'{job.Name}'").ToList() is { Count: > 0 } running
+            ? string.Join(", ", running)
+            : $"a {nameof(ElectionOptions.WhileLeading)} function, or a {nameof(Leadership)} that was not disposed";
+
+    private async Task WaitAsync(JobRun run, CancellationToken cancellationToken)
+    {
+        // This suspends the campaign. It comes before the start, so that the node never appears as a candidate.
+        var migrated = Migrator?.WaitAsync(mustCheckDatabase: run == Migrator.Job, cancellationToken);
+        candidate.Lifetime.TryStart(prepare: () =>
+        {
+            _admission = new JobAdmission();
+            Jobs?.Admission = _admission;
+        });
+        await (migrated ?? Task.CompletedTask);
+        if (run == Migrator?.Job)
+            return;
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, candidate.Lifetime.Stopping);
+        await new JobWait(candidate, candidate.Context, Jobs!, run).RunAsync(end.Token);
+    }
+}

@@ -1,0 +1,258 @@
+using AspireElection.History;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection;
+
+/// <summary>
+/// The state machine of a candidate: campaign until the lease is granted, lead until the term ends, and repeat.
+/// </summary>
+internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbeatSource
+{
+    private readonly ElectionContext _context;
+    private readonly ElectionEventPublisher _events;
+    private readonly Campaign _campaign;
+    private List<Func<Leadership, Task>>? _addedWork;
+    private volatile bool _isStopping;
+
+    public CandidateLoop(ElectionContext context, ElectionEventPublisher events, FailoverMode failover)
+    {
+        _context = context;
+        _events = events;
+        Heartbeat = new MemberHeartbeat(context, this);
+        Observer = new SeatObserver(context, this);
+        Failover = new FailoverPolicy(context, Observer, failover);
+        _campaign = new Campaign(context, Observer, Failover);
+    }
+
+    public MemberHeartbeat Heartbeat { get; }
+
+    public SeatObserver Observer { get; }
+
+    public FailoverPolicy Failover { get; }
+
+    public bool IsStarted { get; set; }
+
+    public bool IsRunning => IsStarted && !_campaign.Stops;
+
+    /// <summary>Whether this node will campaign again. Unlike <see cref="IsRunning"/>, false while it drains.</summary>
+    public bool IsContending => !Node.IsObserver && !_isStopping;
+
+    public bool HasOtherCandidate =>
+        Heartbeat.Recent.Any(m => m.Id != Node.Id && m.Role is not (Role.Observer or Role.Stopped));
+
+    public Role Role => RoleOf(Node.Leadership is not null, Observer.Other);
+
+    private LocalNode Node => _context.Node;
+
+    private LeadershipTimes Times => _context.Times;
+
+    private TimeProvider Clock => _context.Clock;
+
+    private MakingWay YieldPolicy => new(Node.Id, Heartbeat, Observer, Times, Clock);
+
+    public Role RoleOf(bool leads, Leader? otherLeader) =>
+        leads ? Role.Leader
+        : !IsRunning ? Role.Stopped
+        : Node.IsObserver || _campaign.IsSuspended ? Role.Observer
+        : otherLeader is null || _events.MissesHeartbeatsOf(otherLeader) ? Role.Candidate
+        : Role.Follower;
+
+    /// <summary>Adds work that runs in each term. Must be called before the candidate starts.</summary>
+    public void AddWork(Func<Leadership, Task> work) => (_addedWork ??= []).Add(work);
+
+    /// <summary>Runs until <see cref="StopAsync"/> is called.</summary>
+    /// <param name="applicationWork">The application's <see cref="ElectionOptions.WhileLeading"/> functions.</param>
+    /// <param name="workload">Describes work that overruns the drain limit.</param>
+    public async Task RunAsync(IReadOnlyList<Func<Leadership, Task>> applicationWork, ICandidateWorkload workload)
+    {
+        await _context.Threads.OffTheCallerAsync();
+        var work = _addedWork is null ? applicationWork : [.. applicationWork, .. _addedWork];
+        var hasLoggedStart = false;
+        while (!_isStopping && !_campaign.Stops)
+        {
+            try
+            {
+                if (!hasLoggedStart)
+                {
+                    hasLoggedStart = true;
+                    _events.CampaignStarted(Failover.Guarantee);
+                }
+
+                if (await _campaign.StandAsync() is { } grant &&
+                    await StartTermAsync(grant, work.Count > 0, workload) is { } term)
+                {
+                    await term.RunAsync(work);
+                    await FinishTermAsync(term.Leadership);
+                }
+            }
+            catch (Exception exception)
+            {
+                // The application's logger, listener or address function threw. Leaving the election silently would be
+                // worse than campaigning again once any lease that this node still holds has expired.
+                await RecoverAsync(exception);
+            }
+        }
+    }
+
+    /// <summary>Ends the current term, and returns whether it ended for this reason.</summary>
+    public Task<bool> ResignAsync(LossReason reason) => ResignAsync(Node.LeaderLoop, reason);
+
+    /// <summary>Prevents a new campaign, in which a lone node would acquire the lease that it releases.</summary>
+    public void PrepareToStop() => _isStopping = true;
+
+    /// <summary>Drains and releases the current term, and ends the campaign.</summary>
+    public async Task StopAsync()
+    {
+        await ResignAsync(LossReason.Stopped);
+        Failover.Disable();
+        _campaign.Stop();
+        // A grant may have arrived before the campaign was canceled.
+        await ResignAsync(LossReason.Stopped);
+    }
+
+    public void SetPriority(int priority)
+    {
+        if (Node.TrySetPriority(priority))
+            AdvertisePriority();
+    }
+
+    /// <summary>Asks the leader to hand over to this node, until the result is disposed.</summary>
+    public IDisposable RequestHandover() => Counted(change =>
+    {
+        Node.CountHandoverRequests(change);
+        AdvertisePriority();
+    });
+
+    /// <summary>Makes this node an observer until the result is disposed. A current term continues.</summary>
+    public IDisposable SuspendCampaign() => Counted(change =>
+    {
+        _campaign.ChangeSuspensions(change);
+        if (IsStarted)
+            Heartbeat.Refresh();
+    });
+
+    Task ILeadershipOwner.ResignAsync(Leadership leadership) => ResignAsync(LoopOf(leadership), LossReason.Resigned);
+
+    void ILeadershipOwner.OnEnded(Leadership leadership, LossReason reason, DateTimeOffset at)
+    {
+        // A grant that arrived too late was never published, so neither is its end.
+        if (LoopOf(leadership) is not { } term)
+            return;
+        Observer.Gave(leadership.Token, leadership.EndedAtTimestamp);
+        _events.WithdrawAnnouncement(leadership);
+        if (!term.GivesBack)
+            Heartbeat.Refresh();
+        _events.LostLeadership(leadership, reason, at);
+        term.Ended();
+    }
+
+    void ILeaseListener.OnLeaseObserved(Sighting sighting, SeatChange change)
+    {
+        _campaign.Saw(sighting);
+        if (change == SeatChange.Same)
+            return;
+        if (sighting.Leader is { } leader)
+            Failover.WatchProcessOf(leader);
+        _events.LeaderChanged(sighting.Leader, isSameTerm: change == SeatChange.LeaderAgain);
+        Heartbeat.RefreshSoon();
+    }
+
+    Member IHeartbeatSource.Describe() =>
+        new(_context.Election, Node.Id, Role, Node.AdvertisedPriority, Node.Address, Observer.HighestTerm);
+
+    void IHeartbeatSource.OnMembersUpdated()
+    {
+        if (Node.LeaderLoop is { } term && YieldPolicy.BetterStands(term, Node.AdvertisedPriority))
+            term.Resign(LossReason.Preempted);
+    }
+
+    /// <summary>Starts to lead. Returns null if the grant arrived too late.</summary>
+    private async Task<LeaderLoop?> StartTermAsync(Grant grant, bool hasWork, ICandidateWorkload workload)
+    {
+        var window = new TrustWindow(Clock, grant.AnchoredAt + Times.Trust.ToTicksOf(Clock));
+        var succession = Failover.SuccessionAt(grant);
+        var leadership = new Leadership(grant.Term, Clock.GetUtcNow(), window, Clock, _context.Threads, this)
+        {
+            StartedAt = succession.LeadsAt,
+            LeaderlessBefore = succession.Leaderless,
+            // Only leader work reads this, and a process may have thousands of elections without any.
+            Succession = hasWork ? succession : Succession.None,
+        };
+        var term = new LeaderLoop(_context, leadership, grant, _events, Heartbeat, workload);
+        if (_campaign.Stops || !leadership.IsTrusted)
+        {
+            // Release the lease without running callbacks or work.
+            await term.GiveBackAsync();
+            return null;
+        }
+
+        // StopAsync sets its flag and then reads the term. With a barrier on both sides, one of them sees the other.
+        Node.SetLeaderLoop(term);
+        if (_campaign.Stops)
+            term.Resign(LossReason.Stopped);
+        // The connection may have closed while the grant was in flight, when there was no term to notify yet.
+        if (Node.IsTermInDoubt)
+            term.Doubt();
+        _events.BecameLeader(leadership);
+        // From here on, the observer ignores a late notification that the lease was free before the grant.
+        Observer.Took(Node.AsLeader(leadership));
+        _events.Announce(leadership);
+        term.WatchTrust();
+        // Let callers that wait for the leadership run before telemetry and logging do.
+        await Task.Yield();
+        if (leadership.EndedBecause is null)
+            _events.RecordTermStart(leadership, succession);
+        Heartbeat.Refresh();
+        return term;
+    }
+
+    private async Task FinishTermAsync(Leadership leadership)
+    {
+        Node.SetLeaderLoop(null);
+        Heartbeat.RefreshSoon();
+        if (leadership.EndedBecause is LossReason.Resigned)
+            await YieldPolicy.HoldOffAsync(_campaign);
+    }
+
+    private async Task RecoverAsync(Exception exception)
+    {
+        try
+        {
+            if (Node.LeaderLoop is { } term)
+                await term.AbandonAsync();
+            ElectionLog.CampaignBroke(_context.Logger, _context.Election, exception);
+        }
+        catch (Exception)
+        {
+            // The same application code threw again, and there is no other way to report it.
+        }
+
+        Node.SetLeaderLoop(null);
+        await _campaign.PauseAsync(Times.Lease);
+    }
+
+    private static async Task<bool> ResignAsync(LeaderLoop? term, LossReason reason)
+    {
+        using var detached = CallerContext.Leave();
+        if (term is null)
+            return false;
+        term.Resign(reason);
+        await term.Over;
+        return term.Leadership.EndedBecause == reason;
+    }
+
+    private LeaderLoop? LoopOf(Leadership held) => Node.LeaderLoop is { } term && term.Leadership == held ? term : null;
+
+    private void AdvertisePriority()
+    {
+        _campaign.StandAnew();
+        Heartbeat.Refresh();
+    }
+
+    private static Undo Counted(Action<int> count)
+    {
+        count(1);
+        return new Undo(() => count(-1));
+    }
+}

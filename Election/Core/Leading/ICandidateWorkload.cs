@@ -1,0 +1,20 @@
+namespace AspireElection;
+
+/// <summary>Lets the work layer take part in a candidate's lifetime, without the election knowing about jobs.</summary>
+internal interface ICandidateWorkload
+{
+    /// <summary>Wraps application work, so that it waits for whatever must finish first in a term.</summary>
+    Func<Leadership, Task> Gate(Func<Leadership, Task> work);
+
+    /// <summary>Allows all work to run, even if the candidate was started early for a single job.</summary>
+    void AdmitAll();
+
+    /// <summary>Called once, after the candidate's loops have started.</summary>
+    void OnStarted();
+
+    /// <summary>Stops the work that runs outside a term.</summary>
+    Task StopAsync();
+
+    /// <summary>Names the work that is still running, for a log message.</summary>
+    string DescribeRunningWork();
+}

@@ -1,0 +1,67 @@
+namespace AspireElection;
+
+/// <summary>This node's identity, and the leadership that it holds. All parts of a candidate share it.</summary>
+internal sealed class LocalNode(CandidateId id, ElectionOptions options, CandidatePurpose purpose)
+{
+    private readonly Func<string?> _address = options.Address;
+    private LeaderLoop? _leaderLoop;
+    private int _priority = options.Priority;
+    private int _handoverRequests;
+    private volatile bool _isTermInDoubt;
+
+    public CandidateId Id => id;
+
+    public CandidatePurpose Purpose => purpose;
+
+    public bool IsObserver { get; } = options.Observer;
+
+    public int Priority => Volatile.Read(ref _priority);
+
+    /// <summary>
+    /// The priority that other nodes see. Leaders of every release yield to a higher priority, so a request for a
+    /// handover is advertised as the highest.
+    /// </summary>
+    public int AdvertisedPriority => Volatile.Read(ref _handoverRequests) > 0 ? int.MaxValue : Priority;
+
+    /// <summary>Calls the application's address function, which may throw.</summary>
+    public string? Address => _address();
+
+    /// <summary>The loop of the current term. It remains set while a term that has ended is cleaned up.</summary>
+    public LeaderLoop? LeaderLoop => Volatile.Read(ref _leaderLoop);
+
+    /// <summary>The current leadership, if its trust window is still open.</summary>
+    public Leadership? Leadership => LeaderLoop?.Leadership is { IsTrusted: true } held ? held : null;
+
+    /// <summary>Whether <see cref="Doubt"/> was called since the current campaign started.</summary>
+    public bool IsTermInDoubt { get => _isTermInDoubt; set => _isTermInDoubt = value; }
+
+    /// <summary>Sets the priority, and returns whether it changed.</summary>
+    public bool TrySetPriority(int priority) => Interlocked.Exchange(ref _priority, priority) != priority;
+
+    public void CountHandoverRequests(int change) => Interlocked.Add(ref _handoverRequests, change);
+
+    /// <summary>Publishes or clears the current term, with a full memory barrier.</summary>
+    public void SetLeaderLoop(LeaderLoop? leaderLoop) => Interlocked.Exchange(ref _leaderLoop, leaderLoop);
+
+    /// <summary>Renews immediately, because the store may no longer hold this node's lease.</summary>
+    public void Doubt()
+    {
+        _isTermInDoubt = true;
+        LeaderLoop?.Doubt();
+    }
+
+    public Leader AsLeader(Leadership own) => new(id.NodeId, id.Incarnation, AddressOrNull(), own.Token, own.Since);
+
+    /// <summary>The next heartbeat reports an address function that throws; reading the status must not fail.</summary>
+    private string? AddressOrNull()
+    {
+        try
+        {
+            return _address();
+        }
+        catch (Exception)
+        {
+            return null;
+        }
+    }
+}
