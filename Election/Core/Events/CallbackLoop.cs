@@ -2,11 +2,11 @@ using AspireElection.Telemetry;
 
 namespace AspireElection;
 
-/// <summary>Calls the user's callbacks one after the other, off the election's own loops.</summary>
-/// <param name="with">Of the candidate.</param>
-/// <param name="changes">What there is to tell.</param>
-/// <param name="callbacks">The user's.</param>
-/// <param name="stands">Whether the node still stands for election: else it follows nobody.</param>
+/// <summary>Invokes the application's callbacks one at a time, outside the election's loops.</summary>
+/// <param name="with">The candidate's context.</param>
+/// <param name="changes">The changes to report.</param>
+/// <param name="callbacks">The application's callbacks.</param>
+/// <param name="stands">Whether the node still campaigns. If it does not, it never becomes a follower.</param>
 internal sealed class CallbackLoop(ElectionContext with, Subscription<ElectionChange> changes, ElectionCallbacks callbacks, Func<bool> stands)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
@@ -14,10 +14,12 @@ internal sealed class CallbackLoop(ElectionContext with, Subscription<ElectionCh
     private Task _running = Task.CompletedTask;
     private bool _follows;
 
-    /// <summary>Begins; it ends after the last change was told.</summary>
+    /// <summary>Starts the loop, which ends after it has reported the last change.</summary>
     public void Start() => _running = with.Threads.Start(RunAsync);
 
-    /// <summary>A callback that blocks, perhaps because it waits for this very stop, must not keep the process.</summary>
+    /// <summary>
+    /// Waits briefly for the loop. A callback that blocks, perhaps on this very stop, must not block shutdown.
+    /// </summary>
     public async Task EndAsync()
     {
         try
@@ -49,7 +51,7 @@ internal sealed class CallbackLoop(ElectionContext with, Subscription<ElectionCh
         }
     }
 
-    /// <summary>Whether it follows from now on and did not before.</summary>
+    /// <summary>Returns true if observing this leader turns the node into a follower.</summary>
     private bool Follows(Leader leader)
     {
         if (_follows || !stands() || leader.IsOf(with.Node.Id))

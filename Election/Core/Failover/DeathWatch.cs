@@ -5,12 +5,14 @@ using AspireElection.Timing;
 namespace AspireElection.Neighbours;
 
 /// <summary>
-/// Waits for the end of one process of this machine, for all candidates of this one that follow it. The kernel tells of it: nothing polls, and
-/// no thread waits.
+/// Waits for one process on this machine to exit, on behalf of all local candidates that follow it. The kernel signals
+/// the exit through a socket, so no thread blocks or polls in the meantime.
 /// </summary>
 internal sealed class DeathWatch
 {
-    /// <summary>The kernel closes a process's sockets shortly before it is gone.</summary>
+    /// <summary>
+    /// How long to wait for the exit after the socket has closed, which the kernel does slightly earlier.
+    /// </summary>
     private static readonly TimeSpan Ending = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(2);
@@ -22,18 +24,20 @@ internal sealed class DeathWatch
     private bool _hasBegun;
     private bool _hasEnded;
 
-    /// <summary>Tells a candidate when the process with this socket has ended. Where that cannot be known, nothing is told.</summary>
+    /// <summary>
+    /// Notifies the follower when the socket's owner exits. Does nothing if the exit cannot be observed.
+    /// </summary>
     public static void Follow(string life, FailoverPolicy follower)
     {
         if (life == LifeSocket.Name)
             return;
         while (!Watches.GetOrAdd(life, static _ => new DeathWatch()).TryJoin(life, follower))
         {
-            // It ended in this very moment, and is taken off the list before.
+            // That watch has just completed and left the dictionary, so the next iteration creates a new one.
         }
     }
 
-    /// <summary>The candidate is stopped, or follows another process.</summary>
+    /// <summary>Removes a follower that stops or now follows another process.</summary>
     public static void Leave(string life, FailoverPolicy follower)
     {
         if (!Watches.TryGetValue(life, out var watch))
@@ -42,7 +46,10 @@ internal sealed class DeathWatch
             watch._followers.Remove(follower);
     }
 
-    /// <summary>Whether the process with this socket is gone now; false in doubt. For the history alone: a child of it may work on.</summary>
+    /// <summary>
+    /// Whether the socket's owner has exited; false if unknown. Only for the history, because a child of it may still
+    /// be working.
+    /// </summary>
     public static bool IsGone(string life) => life != LifeSocket.Name && LifeSocket.OwnerOf(life)?.IsGone() == true;
 
     private bool TryJoin(string life, FailoverPolicy follower)
@@ -74,16 +81,18 @@ internal sealed class DeathWatch
             follower.OnProcessExited(life);
     }
 
-    /// <summary>Waits for the end of the process with this socket. False: that cannot be seen from here, or no more.</summary>
+    /// <summary>
+    /// Waits for the socket's owner to exit. Returns false if that cannot be observed from this process.
+    /// </summary>
     internal static async Task<bool> HasEndedAsync(string life)
     {
         try
         {
-            // Of a process that is not seen from here nothing can be known.
+            // The process runs on another machine, in another container or as another user.
             if (LifeSocket.OwnerOf(life) is not { } process)
                 return false;
             await SocketClosesAsync(life);
-            // A socket may also close in a process that lives, and goes on leading.
+            // A live leader's socket may close too, so confirm that the process is gone.
             var clock = BootClock.Instance;
             for (var end = clock.After(Ending); !process.IsGone();)
             {
@@ -106,12 +115,12 @@ internal sealed class DeathWatch
         try
         {
             await line.ConnectAsync(LifeSocket.At(life));
-            // Nothing is ever said: this ends with the socket.
+            // No data is ever sent, so this completes when the socket closes.
             await line.ReceiveAsync(new byte[1]);
         }
         catch (SocketException ended) when (ended.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
         {
-            // It had ended before somebody looked, or has now.
+            // The socket closed before or during the connection.
         }
     }
 }

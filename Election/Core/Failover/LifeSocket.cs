@@ -5,41 +5,44 @@ using AspireElection.Stores.Files;
 namespace AspireElection.Neighbours;
 
 /// <summary>
-/// A socket by which other processes of this machine and user learn that this one has ended: it listens as long as the process lives, and the
-/// kernel tells whoever is connected. Nobody is ever let in, and nothing is said. Beside it lies a note that says whose it is, for those who come
-/// when the process has ended already.
+/// A Unix socket that listens for as long as this process lives, so that the kernel notifies connected processes of the
+/// same user when it exits. It accepts no connection and sends no data. An owner file next to it identifies the
+/// process, for followers that start watching after the exit.
 /// </summary>
 /// <remarks>
-/// Its name leads the nonce of each incarnation, which every store carries anyway. Linux alone: only there it can be seen whose socket it is.
+/// The socket's name is the prefix of each incarnation's nonce, which every store already records. Linux only, because
+/// the owner is verified through <c>/proc</c>.
 /// </remarks>
 internal static class LifeSocket
 {
-    /// <summary>Of a name, and of a nonce without one.</summary>
+    /// <summary>The length of a socket name, and of a nonce without that prefix.</summary>
     public const int Length = 12;
 
     private const int Waiting = 4096;
 
-    /// <summary>What dead processes leave is how a later one learns of their end: only the oldest is taken away.</summary>
+    /// <summary>The files of exited processes are evidence of their exit, so only the oldest are deleted.</summary>
     private const int MostLeftOvers = 500;
 
-    /// <summary>Never closed, and kept here from the collector.</summary>
+    /// <summary>Never closed. The static reference keeps it from being finalized.</summary>
     private static readonly Lazy<(string Name, Socket Socket)?> Own = new(Open);
 
-    /// <summary>That of this process; null where it has none. Then others wait for its leases, as for a process of another machine.</summary>
+    /// <summary>
+    /// The name of this process's socket. If null, other nodes wait for this process's leases to expire.
+    /// </summary>
     public static string? Name => Own.Value?.Name;
 
-    /// <summary>The name in an incarnation; null for a process that has none, as of an earlier version.</summary>
+    /// <summary>Extracts the socket name from an incarnation. Null if it has none, as in earlier releases.</summary>
     public static string? In(string incarnation) =>
         incarnation[(incarnation.LastIndexOf('.') + 1)..] is { Length: 2 * Length } nonce && nonce.All(char.IsAsciiHexDigitLower) ? nonce[..Length] : null;
 
     public static UnixDomainSocketEndPoint At(string name) => new(Path.Combine(Folder, name));
 
-    /// <summary>Whose socket it is, as its process has noted; null for one that is not seen from here.</summary>
+    /// <summary>Reads the socket's owner file. Null if the owner is not visible from this process.</summary>
     public static SeenProcess? OwnerOf(string name)
     {
         try
         {
-            // Mostly it is of another machine, and an exception would slow each hand-over.
+            // The leader usually runs on another machine, and an exception would slow down every handover.
             return File.Exists(NotePath(name)) ? SeenProcess.Parse(File.ReadAllText(NotePath(name))) : null;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -69,13 +72,15 @@ internal static class LifeSocket
         }
         catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException or StoreUnavailableException or ArgumentException)
         {
-            // No such folder here, or its path is too long for a socket: leases decide.
+            // The folder is unusable, or its path is too long for a socket. Failover then waits for the lease.
             socket.Dispose();
             return null;
         }
     }
 
-    /// <summary>Takes away the oldest of what dead processes have left. One that lives has its socket, whatever becomes of the file: others then wait for its lease.</summary>
+    /// <summary>
+    /// Deletes the oldest files. If one belongs to a live process, its followers merely wait for the lease instead.
+    /// </summary>
     private static void Tidy()
     {
         foreach (var file in new DirectoryInfo(Folder).EnumerateFiles().OrderByDescending(f => f.LastWriteTimeUtc).Skip(2 * MostLeftOvers).ToList())

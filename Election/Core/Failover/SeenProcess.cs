@@ -3,26 +3,29 @@ using System.Globalization;
 namespace AspireElection.Neighbours;
 
 /// <summary>
-/// A process by its number and the time of its start, because numbers are given again; and where that number means it: in one boot of one machine, and in
-/// one of its containers.
+/// Identifies a process by its id and start time, because ids are reused, and by the boot and PID namespace in which
+/// the id is valid.
 /// </summary>
 internal sealed record SeenProcess(int Id, string StartedAt, string World)
 {
-    /// <summary>Fields of <c>/proc/PID/stat</c> behind the name.</summary>
+    /// <summary>Indexes of the fields after the process name in <c>/proc/PID/stat</c>.</summary>
     private const int State = 0, Start = 19;
 
     private static readonly Lazy<string> OwnWorld = new(ReadWorld);
 
-    /// <exception cref="IOException">The system does not show it.</exception>
+    /// <exception cref="IOException"><c>/proc</c> does not show the process.</exception>
     public static SeenProcess Of(int id) => new(id, Stat(id)?[Start] ?? throw new IOException($"/proc does not show the process {id}"), OwnWorld.Value);
 
-    /// <summary>Null for what is no note, and for a process of another machine, boot or container: its number means another one here.</summary>
+    /// <summary>
+    /// Returns null if the text is malformed or belongs to another machine, boot or container, whose process ids are
+    /// meaningless here.
+    /// </summary>
     public static SeenProcess? Parse(string? note) =>
         note?.Split(' ', 3) is [var id, var startedAt, var world] && int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && world == OwnWorld.Value
             ? new(number, startedAt, world)
             : null;
 
-    /// <summary>Whether it can do nothing any more: it is gone, or only its parent has not asked for its end yet. False in doubt.</summary>
+    /// <summary>Whether the process has exited or is a zombie. False if that cannot be determined.</summary>
     public bool IsGone()
     {
         try
@@ -33,15 +36,15 @@ internal sealed record SeenProcess(int Id, string StartedAt, string World)
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // As when it goes while it is looked at.
+            // This happens, for example, if the process exits during the read.
             return false;
         }
     }
 
-    /// <summary>The note.</summary>
+    /// <summary>Returns the format that <see cref="Parse"/> reads.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Id} {StartedAt} {World}");
 
-    /// <summary>The first thread of a process may end before the others.</summary>
+    /// <summary>The main thread may be a zombie while other threads still run.</summary>
     private bool HasOtherThreads()
     {
         try
@@ -54,7 +57,9 @@ internal sealed record SeenProcess(int Id, string StartedAt, string World)
         }
     }
 
-    /// <summary>Null for a process that is not there. Any other failure to read says nothing about it.</summary>
+    /// <summary>
+    /// Returns null if the process does not exist. Any other read error proves nothing, and is thrown.
+    /// </summary>
     private static string[]? Stat(int id)
     {
         string text;
@@ -67,14 +72,14 @@ internal sealed record SeenProcess(int Id, string StartedAt, string World)
             return null;
         }
 
-        // The name is in brackets, and may have some itself.
+        // The name is in parentheses, and may itself contain some.
         var fields = text[(text.LastIndexOf(')') + 2)..].Split(' ');
         return fields.Length > Start ? fields : throw new IOException($"/proc/{id}/stat has an unknown form");
     }
 
     private static string ReadWorld()
     {
-        // In a new container that still sees the old /proc, numbers there mean other processes.
+        // A container that still mounts its parent's /proc sees different process ids there.
         if (NameOf("/proc/self") != Environment.ProcessId.ToString(CultureInfo.InvariantCulture))
             throw new IOException("/proc does not show this process");
         return $"{File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim()} {NameOf("/proc/self/ns/pid")}";

@@ -3,34 +3,35 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// Who is alive: judged on this node's own clock, by heartbeats that it saw move. The store's times are for people.
+/// Tracks which members are alive, by when this node saw their heartbeats advance. It measures with this node's clock;
+/// the timestamps from the store are only for display.
 /// </summary>
 internal sealed class LivingMembers(TimeProvider clock)
 {
-    /// <summary>Up to how many are looked for one by one.</summary>
+    /// <summary>Up to this many members, a linear search is cheaper than building a dictionary.</summary>
     private const int Few = 8;
 
-    // Of each of those that are members now, in their order.
+    // One entry for each current member, in the same order.
     private Beat[] _beats = [];
     private volatile IReadOnlyList<Member> _all = [];
     private volatile IReadOnlyList<Member> _alive = [];
     private volatile IReadOnlyList<Member> _recent = [];
 
-    /// <summary>As the store told them last.</summary>
+    /// <summary>The list that the store last returned.</summary>
     public IReadOnlyList<Member> All => _all;
 
-    /// <summary>Whose heartbeat moved lately.</summary>
+    /// <summary>The members whose heartbeat advanced recently.</summary>
     public IReadOnlyList<Member> Alive => _alive;
 
-    /// <summary>Like <see cref="Alive"/>, and those that were seen for the first time lately.</summary>
+    /// <summary>The <see cref="Alive"/> members, plus those that appeared recently.</summary>
     public IReadOnlyList<Member> Recent => _recent;
 
-    /// <summary>Each with when its heartbeat was last heard to move, as a timestamp. For who hears.</summary>
+    /// <summary>Each member with the timestamp of its last observed heartbeat. Only for the heartbeat loop.</summary>
     public IEnumerable<(Member Member, long At)> Heard => _all.Zip(_beats, (member, beat) => (member, beat.At));
 
-    /// <summary>The store told of them.</summary>
-    /// <param name="members">All.</param>
-    /// <param name="lately">For how long a silent one counts as alive.</param>
+    /// <summary>Applies a member list from the store.</summary>
+    /// <param name="members">All members.</param>
+    /// <param name="lately">How long a member counts as alive without a new heartbeat.</param>
     public void Hear(IReadOnlyList<Member> members, TimeSpan lately)
     {
         var now = clock.GetTimestamp();
@@ -50,7 +51,7 @@ internal sealed class LivingMembers(TimeProvider clock)
         _all = members;
     }
 
-    /// <summary>Where a member stood in the list before, -1 where it did not.</summary>
+    /// <summary>Returns a function that finds a member's index in the previous list, or -1.</summary>
     private Func<CandidateId, int> PlacesBefore()
     {
         var before = _all;
@@ -60,10 +61,10 @@ internal sealed class LivingMembers(TimeProvider clock)
         return id => places.GetValueOrDefault(id, -1);
     }
 
-    /// <summary>In most elections all members are alive: they share one list.</summary>
+    /// <summary>Filters the list. Usually all members match, and the list is reused.</summary>
     private IReadOnlyList<Member> Those(IReadOnlyList<Member> members, Func<Beat, bool> which) =>
         _beats.All(which) ? members : [.. members.Where((_, at) => which(_beats[at]))];
 
-    /// <summary>When a member's heartbeat was last heard to move, and whether it ever was or is only known to be there.</summary>
+    /// <summary>When a member appeared or its heartbeat last advanced, and whether it has ever advanced.</summary>
     private readonly record struct Beat(long At, bool Moved);
 }

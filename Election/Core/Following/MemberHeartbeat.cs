@@ -2,10 +2,12 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>Says that this node is here, and hears who else is.</summary>
+/// <summary>Sends this node's heartbeats, and keeps the member list that the store returns.</summary>
 internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource source)
 {
-    /// <summary>Who follows has taken the seat by then; a heartbeat sent at once would take the processor from it.</summary>
+    /// <summary>
+    /// The delay of the heartbeat after a release, so that it does not compete with the successor's acquisition.
+    /// </summary>
     private static readonly TimeSpan AfterHandOver = TimeSpan.FromMilliseconds(20);
 
     private readonly LivingMembers _members = new(with.Clock);
@@ -21,16 +23,16 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
 
     public IReadOnlyList<Member> Members => _members.All;
 
-    /// <summary>Members whose heartbeat moved within the last two periods, this node among them.</summary>
+    /// <summary>The members whose heartbeat advanced within the last two periods, including this node.</summary>
     public IReadOnlyList<Member> Alive => _members.Alive;
 
-    /// <summary>Like <see cref="Alive"/>, and those that were seen for the first time lately.</summary>
+    /// <summary>The <see cref="Alive"/> members, plus those that appeared within the last two periods.</summary>
     public IReadOnlyList<Member> Recent => _members.Recent;
 
-    /// <summary>How long the last heartbeat that the server answered took; null before the first.</summary>
+    /// <summary>The duration of the last heartbeat that reached the server, or null before the first.</summary>
     public TimeSpan? RoundTrip => Volatile.Read(ref _roundTripTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
 
-    /// <summary>When the loop last turned, as a timestamp.</summary>
+    /// <summary>The timestamp of the last attempt to send a heartbeat.</summary>
     public long TurnedAt => Volatile.Read(ref _turnedAt);
 
     private LeadershipTimes Times => with.Times;
@@ -39,7 +41,7 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
 
     private TimeSpan Period => Times.HeartbeatPeriod;
 
-    /// <summary>Sends a heartbeat at once: this node has changed its role.</summary>
+    /// <summary>Sends a heartbeat immediately, because this node's role or priority has changed.</summary>
     public void Refresh()
     {
         _sayNow = true;
@@ -47,21 +49,24 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
     }
 
     /// <summary>
-    /// Others have changed what this node is: it says so within a retry period, unless it is again what it last said.
-    /// Spread, because the same news reach all followers at one instant; and not in the first half, because in a hand-over
-    /// nobody leads for a moment, and a thousand followers would each have to take back that they were candidates.
+    /// Sends a heartbeat within a retry period, if this node's state then differs from what it last sent.
     /// </summary>
+    /// <remarks>
+    /// The delay is random, because a notification reaches all followers at the same instant. It is at least half a
+    /// retry period, because every follower is briefly a candidate during a handover, which is not worth two heartbeats
+    /// each.
+    /// </remarks>
     public void RefreshSoon() => SayChangesAfter(Times.RetryPeriod * (1 + with.Random.NextDouble()) / 2);
 
-    /// <summary>This node has given the seat back, and says so in a moment.</summary>
+    /// <summary>Schedules the heartbeat that reports a released lease.</summary>
     public void GaveBack() => SayChangesAfter(AfterHandOver);
 
-    /// <summary>Whether somebody stands who came after the last heartbeat; asks the store.</summary>
+    /// <summary>Queries the store for a candidate that joined after the last heartbeat.</summary>
     public async Task<bool> HasNewcomerAsync(CandidateId self)
     {
         try
         {
-            // A heartbeat may hear of the newcomer while the store is asked.
+            // Read before the query, because a concurrent heartbeat may add the newcomer to the list.
             var before = Members;
             var now = await with.Store.ListAsync(with.Election, CancellationToken.None).Within(Times.RetryPeriod, Clock);
             return now.Any(m => m.Id != self && m.Role != Role.Observer && before.All(known => known.Id != m.Id));
@@ -88,7 +93,7 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
         }
     }
 
-    /// <summary>Ends what is under way; nothing is sent after it but the leave.</summary>
+    /// <summary>Cancels the heartbeat in flight. Only <see cref="LeaveAsync"/> sends a request after this.</summary>
     public void Stop()
     {
         _stops = true;
@@ -102,30 +107,31 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
         try
         {
             var me = source.Describe();
-            // A courtesy to readers of the list: a store that is away must not hold up the end of the process for it.
+            // Leaving is best effort: an unavailable store must not delay shutdown.
             using var limit = new CancellationTokenSource(RequestBound.Leaving, Clock);
             await with.Store.LeaveAsync(me.Election, me.Id, limit.Token).Within(RequestBound.Leaving, Clock);
         }
         catch (Exception exception)
         {
-            // The list forgets a silent member by itself after the node timeout.
+            // The leader removes this member after the node timeout anyway.
             with.Health.Failed(exception);
         }
     }
 
-    /// <summary>Says that the node is here, and answers when to say so next.</summary>
+    /// <summary>Sends a heartbeat, and returns the timestamp at which the next one is due.</summary>
     private async Task<long> BeatAsync()
     {
-        // Many nodes that were started together would all beat at one instant, and a renewal would wait behind them.
+        // The first period is random. Otherwise nodes that start together would send their heartbeats at the same
+        // instant, and delay the leader's renewal.
         var next = Clock.After(_said is null ? Period * with.Random.NextDouble() : Period);
         Volatile.Write(ref _turnedAt, Clock.GetTimestamp());
-        // Never disposed, because it may be cancelled in the moment in which the store answers.
-        // Kept until one succeeds: a heartbeat that was given up may still queue, and must not follow the leave.
+        // Not disposed, because another thread may cancel it just as the request completes. It is reused until a
+        // heartbeat succeeds: one that timed out may still be queued, and must not be sent after the node has left.
         var beating = _beating ?? new CancellationTokenSource();
         Interlocked.Exchange(ref _beating, beating);
         try
         {
-            // After it can be found by who stops the node.
+            // Checked after the source is published, so that a concurrent Stop is never missed.
             if (_stops)
                 return next;
             _sayNow = false;
@@ -145,7 +151,7 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
             source.OnMembersUpdated();
             var removed = Removes ? await _removal.RunAsync(isDue, _turnedAt, beating.Token) : 0;
             _beating = null;
-            // This node's own list shows it at once, those of others with their next heartbeats.
+            // Refresh this node's list immediately. Other nodes see the removal with their next heartbeat.
             if (removed > 0)
                 return Clock.GetTimestamp();
             _removal.Plan(_members, said.Id);
@@ -163,7 +169,7 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
         }
     }
 
-    /// <summary>Whether the next heartbeat is due, or has to be sent sooner for what it says.</summary>
+    /// <summary>Whether a heartbeat is due, either by schedule or because this node's state has changed.</summary>
     private bool IsDue(long next)
     {
         if (_sayNow || Clock.GetTimestamp() >= (Removes ? Math.Min(next, _removal.DueAt) : next))
@@ -191,19 +197,19 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
         }
         catch (Exception)
         {
-            // The address of the user's threw. The heartbeat that follows throws as well, and is told and tried again; this
-            // loop must not end with it.
+            // The application's address function threw, which must not end this loop. The heartbeat then fails the same
+            // way, and is logged and retried.
             return true;
         }
     }
 
     /// <summary>
-    /// What is news of a member. The term alone can wait for the next heartbeat: it would be news of every follower after
-    /// each hand-over.
+    /// The fields whose change triggers an early heartbeat. The term is not among them, because it changes on every
+    /// follower at each handover.
     /// </summary>
     private static (Role Role, int Priority, string? Address) WhatSays(Member self) =>
         (self.Role, self.Priority, self.Address);
 
-    /// <summary>Who was killed could not leave. One node is enough to notice: the leader.</summary>
+    /// <summary>Whether this node removes members that crashed without leaving. Only the leader does.</summary>
     private bool Removes => _said?.Role == Role.Leader;
 }

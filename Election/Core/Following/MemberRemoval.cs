@@ -2,10 +2,13 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>When a leader has silent members taken off the list. It goes with a heartbeat; the store itself decides who is removed.</summary>
+/// <summary>
+/// Schedules the leader's removal of stale members, which runs with a heartbeat. The store decides which members are
+/// stale.
+/// </summary>
 internal sealed class MemberRemoval(ElectionContext with)
 {
-    /// <summary>By how much the times of stores are rounded, and more.</summary>
+    /// <summary>A margin for the rounding of timestamps in the stores.</summary>
     private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(5);
 
     private long _ranAt = with.Clock.GetTimestamp();
@@ -15,7 +18,10 @@ internal sealed class MemberRemoval(ElectionContext with)
 
     private TimeProvider Clock => with.Clock;
 
-    /// <summary>Whether it is due. It is not again before the list is heard: a store that is away must not be tried without a pause.</summary>
+    /// <summary>
+    /// Returns whether a removal is due, and clears the schedule until the next member list arrives. That keeps an
+    /// unavailable store from being retried in a tight loop.
+    /// </summary>
     public bool TakeDue()
     {
         var isDue = Clock.GetTimestamp() >= DueAt;
@@ -23,7 +29,10 @@ internal sealed class MemberRemoval(ElectionContext with)
         return isDue;
     }
 
-    /// <summary>Asks the store where it is due, and once a node timeout for what no list shows. Answers how many were removed.</summary>
+    /// <summary>
+    /// Removes stale members if that is due, and otherwise once per node timeout, for records that the list does not
+    /// show. Returns how many were removed.
+    /// </summary>
     public async ValueTask<int> RunAsync(bool isDue, long heartbeatBegan, CancellationToken stopping)
     {
         if (!isDue && Clock.GetElapsedTime(_ranAt) < with.Times.NodeTimeout)
@@ -34,10 +43,11 @@ internal sealed class MemberRemoval(ElectionContext with)
         return removed;
     }
 
-    /// <summary>
-    /// It is due when the first of the others will have been silent for the node timeout. The store's times may be of as many clocks as there
-    /// are members, so this node's own clock counts where that is sooner. Where the store found nobody yet, it waits for the next heartbeat.
-    /// </summary>
+    /// <summary>Schedules the removal for when the first other member reaches the node timeout.</summary>
+    /// <remarks>
+    /// The stored timestamps may come from each member's clock, so this node's own measurement counts if it is longer.
+    /// If the last removal found no stale member, the next one waits for a full heartbeat period.
+    /// </remarks>
     public void Plan(LivingMembers members, CandidateId self)
     {
         var (now, at) = (Clock.GetTimestamp(), long.MaxValue);

@@ -1,20 +1,19 @@
 namespace AspireElection;
 
 /// <summary>
-/// The members in one picture with the seat. What each last said of itself is older than that: who was killed goes on saying
-/// that it leads until it is taken off the list, and a new leader says so only with its next heartbeat. Shown as they are,
-/// two would seem to lead after each fault, or nobody.
+/// Corrects the roles in a member list with the observed lease. A crashed leader is listed as the leader until it is
+/// removed, and a new one only from its next heartbeat, so the raw list shows two leaders or none after a failover.
 /// </summary>
 internal static class MembersAsSeen
 {
-    /// <param name="members">As they last said.</param>
-    /// <param name="self">Who looks.</param>
-    /// <param name="role">What that node is now.</param>
-    /// <param name="term">The term that it sees now.</param>
-    /// <param name="leader">Who leads now, perhaps the node itself.</param>
+    /// <param name="members">The members as of their last heartbeats.</param>
+    /// <param name="self">This node.</param>
+    /// <param name="role">This node's current role.</param>
+    /// <param name="term">The term that this node observes.</param>
+    /// <param name="leader">The current leader, which may be this node.</param>
     public static IReadOnlyList<Member> Of(IReadOnlyList<Member> members, CandidateId self, Role role, long term, Leader? leader)
     {
-        // Mostly there is nothing to correct, and metrics ask for each election of a process.
+        // Metrics call this for every election of the process, so avoid a copy if nothing needs correcting.
         return members.All(m => ReferenceEquals(AsSeen(m), m)) ? members : [.. members.Select(AsSeen)];
 
         Member AsSeen(Member member) =>

@@ -3,8 +3,8 @@ using System.Collections;
 namespace AspireElection;
 
 /// <summary>
-/// Members as the server told them with an earlier request, where a store saves itself a heartbeat. It says nothing of the
-/// server now: counted as an answer, it would show a server that stands still as well for another lease and more.
+/// Marks a member list that a store returned from its cache, without a request. It must not count as a response, or a
+/// frozen server would appear available for another lease duration.
 /// </summary>
 internal sealed class RecalledMembers(IReadOnlyList<Member> members) : IReadOnlyList<Member>
 {

@@ -1,17 +1,17 @@
 namespace AspireElection;
 
-/// <summary>What a sighting of the seat says beyond the one before it.</summary>
+/// <summary>How an observed state of the lease differs from the previous one.</summary>
 internal enum SeatChange
 {
-    /// <summary>Nothing but that the lease goes on.</summary>
+    /// <summary>The same term continues.</summary>
     Same,
 
-    /// <summary>Somebody became leader.</summary>
+    /// <summary>A new term has started.</summary>
     NewLeader,
 
-    /// <summary>The leader that this node had lost sight of leads on: its term is the one that was known.</summary>
+    /// <summary>A term that this node had lost sight of is observed again.</summary>
     LeaderAgain,
 
-    /// <summary>The seat is free, or its holder is silent.</summary>
+    /// <summary>The lease was released or has expired.</summary>
     Free,
 }

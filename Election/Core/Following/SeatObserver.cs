@@ -3,7 +3,7 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>Keeps what is known of the seat: who leads, until when, and for how long nobody did.</summary>
+/// <summary>Observes the lease, and tracks who holds it, until when, and how long it has been free.</summary>
 internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener)
 {
     private readonly RetryPause _pause = new(with);
@@ -21,20 +21,27 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
     private Leader? _own;
     private int _transitions;
 
-    /// <summary>The last sighting; null before the first.</summary>
+    /// <summary>The last observed state, or null before the first.</summary>
     public Sighting? Last => Volatile.Read(ref _last);
 
-    /// <summary>The last term that was seen and not shown to be released; a store that lost its data does not unmake it.</summary>
+    /// <summary>
+    /// The last observed term that is not known to be released. It is kept even if the store loses its data.
+    /// </summary>
     public Sighting? LastHeld => Volatile.Read(ref _lastHeld);
 
     /// <summary>
-    /// Another that leads; null when the seat is free or its holder has been silent for a lease beyond its end. Never this
-    /// node: whether it leads is for its own trust to say, which begins after its term was seen and ends before that is told
-    /// here. It would name itself as the leader that it follows.
+    /// The leader, if it is another node. Null if the lease is free, or expired more than a lease duration ago.
     /// </summary>
+    /// <remarks>
+    /// Never this node: its trust window opens after its term is observed and closes before the end is observed, so in
+    /// between it would appear to follow itself.
+    /// </remarks>
     public Leader? Other => SeenOther.Leader;
 
-    /// <summary>What is known of the seat at one moment: another that leads, until when, the last term that began, and how many leaders there were.</summary>
+    /// <summary>
+    /// A consistent view of the other leader, its lease's expiry, the last term that started, and the number of leader
+    /// changes.
+    /// </summary>
     public (Leader? Other, long EndsAt, long Term, int Transitions) Picture
     {
         get
@@ -47,12 +54,12 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
         }
     }
 
-    /// <summary>The terms of others that were seen, released ones among them.</summary>
+    /// <summary>The observed terms of other nodes, including released ones.</summary>
     public IReadOnlyList<Sighting> KnownTerms => Volatile.Read(ref _known);
 
     public long HighestTerm => Interlocked.Read(ref _highestTerm);
 
-    /// <summary>What was seen of the seat before the term that begins now: who was at work, and for how long nobody has been.</summary>
+    /// <summary>Describes the term before this grant: its leader, how it ended, and the leaderless gap.</summary>
     public Succession Before(Grant grant)
     {
         lock (this)
@@ -60,7 +67,7 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
             var seen = _lastLeader.Before(grant.AnchoredAt, grant.GivenBack);
             return seen with
             {
-                // Who has seen nobody lead may have seen the seat free.
+                // A node that never observed a leader may still know how long the lease was free.
                 Leaderless = seen.Leaderless ?? Gap(),
                 CutOff = grant.GivenBack == false,
                 SinceSessionEnded = grant.SinceSessionEnded,
@@ -71,7 +78,7 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
         }
     }
 
-    /// <summary>For how long the seat has been seen free, or its holder's end is over; null while somebody leads.</summary>
+    /// <summary>How long the lease has been free or expired, or null while it is held.</summary>
     public TimeSpan? FreeFor
     {
         get
@@ -81,9 +88,9 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
         }
     }
 
-    /// <summary>Who leads in this term has ended, before its lease.</summary>
-    /// <param name="term">The term.</param>
-    /// <param name="how">As a transition tells it.</param>
+    /// <summary>Records that a leader failed before its lease expired.</summary>
+    /// <param name="term">The leader's term.</param>
+    /// <param name="how">The reason to record in the history.</param>
     public void SawEnd(long term, string how)
     {
         lock (this)
@@ -93,7 +100,7 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
         }
     }
 
-    /// <summary>This node was granted the seat; it need not wait to be told.</summary>
+    /// <summary>Records this node's grant, without waiting for the store's notification.</summary>
     public void Took(Leader own)
     {
         lock (this)
@@ -101,9 +108,11 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
         Take(new Sighting(own, Clock.After(Times.Lease)));
     }
 
-    /// <summary>This node's term is over; news of it that are still on their way are old.</summary>
+    /// <summary>
+    /// Records the end of this node's term. Notifications of it that are still in flight are then ignored.
+    /// </summary>
     /// <param name="term">The term.</param>
-    /// <param name="endedAt">When trust in it ended, as a timestamp.</param>
+    /// <param name="endedAt">The timestamp at which its trust window closed.</param>
     public void Gave(long term, long endedAt)
     {
         lock (this)
@@ -120,7 +129,7 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
         }
     }
 
-    /// <summary>Observes until it is told to stop; <see cref="Stop"/> follows the cancellation.</summary>
+    /// <summary>Observes until the token is canceled. Call <see cref="Stop"/> after canceling it.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await with.Threads.OffTheCallerAsync();
@@ -150,7 +159,7 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
         }
     }
 
-    /// <summary>Ends a pause.</summary>
+    /// <summary>Ends the delay between retries.</summary>
     public void Stop() => _pause.Stop();
 
     private LeadershipTimes Times => with.Times;
@@ -173,22 +182,23 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
             var before = _last?.Leader;
             if (sighting.Leader is { } leader)
             {
-                // This node's own record of its term, rather than a copy of it out of each message.
+                // Reuse this node's record of its term instead of keeping a copy from each notification.
                 if (leader.IsSameTerm(_own))
                     sighting = sighting with { Leader = leader = _own! };
                 if (leader.IsSameTerm(_gave) || IsOld(leader.Term))
                     return;
-                // A cut or a stop of this process ends what it knows of a term, and not the term: heard of again it is no second leader.
+                // After a partition or a pause, this node may observe a term again. That is not a new leader.
                 news = before?.Term == leader.Term ? SeatChange.Same : leader.IsSameTerm(_former) ? SeatChange.LeaderAgain : SeatChange.NewLeader;
                 Volatile.Write(ref _lastHeld, sighting);
                 if (!IsSelf(leader))
                     SeenTerms.Add(ref _known, sighting);
                 _former = leader;
-                // In a seat that it was granted while nobody waited for the answer any more, this node was never at work.
+                // If the lease was granted to this node after it abandoned the request, it never led in that term.
                 if (_own is not null || !IsSelf(leader))
                     _lastLeader.Holds(leader, sighting.EndsAt);
                 _highestTerm = Math.Max(_highestTerm, leader.Term);
-                // Told as a term that it does not lead, its own could not be led after that: once false is false for good.
+                // A snapshot must not report this node's term before it leads: IsLeader never goes from false to true
+                // within one term.
                 if (_own is not null || !IsSelf(leader))
                     _begunTerm = Math.Max(_begunTerm, leader.Term);
                 _freeSince = null;
@@ -197,8 +207,8 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
             }
             else if (_own is not null)
             {
-                // The seat was free before this node was granted it, and the grant was quicker than the news. Whether
-                // its own term holds is not for a sighting to say.
+                // This is a late notification from before this node's grant. Only a renewal decides whether its term
+                // holds.
                 return;
             }
             else
@@ -219,8 +229,8 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
     }
 
     /// <summary>
-    /// Somebody else's term while this node's own lasts: it asks, instead of believing for a renew period beside somebody
-    /// else. Also where the term looks old: a store without a clock of its own that lost its data gives lower numbers.
+    /// Renews immediately if another term is observed during this node's, instead of leading beside another node for a
+    /// renew period. Lower tokens count too, because a store without a clock issues them after it has lost its data.
     /// </summary>
     private void DoubtIfContradicted(Sighting sighting)
     {
@@ -239,8 +249,8 @@ internal sealed class SeatObserver(ElectionContext with, ILeaseListener listener
     }
 
     /// <summary>
-    /// News of an older term than the known one was overtaken on its way. Only after the known one's end is it taken
-    /// seriously: then the store has lost its data together with every candidate that remembered.
+    /// Whether a notification was overtaken by that of a later term. Once the later term's lease has expired, a lower
+    /// token is accepted: the store has then lost its data, along with every candidate that remembered it.
     /// </summary>
     private bool IsOld(long term) =>
         _last is { } last && term < _highestTerm && Clock.GetTimestamp() < Math.Max(last.EndsAt, term <= _gave?.Term ? _gaveUntil : 0);

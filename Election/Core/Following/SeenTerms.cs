@@ -1,18 +1,21 @@
 namespace AspireElection;
 
 /// <summary>
-/// The terms of others that somebody was told of, each with its end. News only adds: the release of one term says nothing of those before it,
-/// which may be from before the store lost its data. Whether a term is over is for the store to say, as long as it remembers it.
+/// Maintains the observed terms of other nodes, each with its expiry. A release removes no entry, because it says
+/// nothing about terms from before the store lost its data. The store decides whether a term that it remembers has
+/// ended.
 /// </summary>
 internal static class SeenTerms
 {
-    /// <summary>Far more than are trusted at once; what is dropped then is what ends first.</summary>
+    /// <summary>
+    /// Far more terms than can be trusted at the same time. Beyond it, the first to expire is dropped.
+    /// </summary>
     private const int Most = 16;
 
-    /// <summary>Adds a term, or its new end. Safe for use by several threads.</summary>
-    /// <param name="seen">Replaced as a whole.</param>
-    /// <param name="held">A seat that is held.</param>
-    /// <param name="mayBeOld">Whether a renewal may have been heard of after it: then the later end stays.</param>
+    /// <summary>Adds a term, or updates its expiry. Thread-safe.</summary>
+    /// <param name="seen">The array, which is replaced and never modified.</param>
+    /// <param name="held">A state in which the lease is held.</param>
+    /// <param name="mayBeOld">Whether a later renewal may already be recorded. If so, the later expiry is kept.</param>
     public static void Add(ref Sighting[] seen, Sighting held, bool mayBeOld = false)
     {
         while (true)

@@ -5,11 +5,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Hosting;
 
-/// <summary>What a host adds to each term of a candidate: its history, the migrations and the jobs.</summary>
+/// <summary>Adds the work that a host runs in each term: the history, the migrations and the jobs.</summary>
 internal static class LeaderWork
 {
     /// <param name="candidate">A candidate that has not started.</param>
-    /// <param name="jobs">In the order in which they were added.</param>
+    /// <param name="jobs">The jobs, in the order in which they were added.</param>
     /// <param name="options">The candidate's options.</param>
     /// <param name="throttle">Limits concurrent bookkeeping requests across the host's elections.</param>
     /// <param name="clock">The clock by which jobs are due.</param>

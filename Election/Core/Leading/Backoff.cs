@@ -1,6 +1,6 @@
 namespace AspireElection;
 
-/// <summary>Pauses between tries: doubling from the first to the longest, each with jitter against a herd.</summary>
+/// <summary>Exponential backoff with jitter, from an initial to a maximum delay.</summary>
 internal sealed class Backoff(TimeSpan first, TimeSpan longest, Random random)
 {
     private int _tries;

@@ -5,8 +5,8 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// Stands in line until the seat is granted: one try of the store after the other, each with all that is known of the
-/// seat, and with a growing pause after those that failed.
+/// Acquires the lease. Each attempt passes the store every term that this node has observed, and a failed attempt is
+/// followed by a backoff.
 /// </summary>
 internal sealed class Campaign
 {
@@ -26,23 +26,25 @@ internal sealed class Campaign
         _pause = new RetryPause(with);
     }
 
-    /// <summary>One try; null when it failed, after a pause, or was ended to stand anew.</summary>
+    /// <summary>
+    /// Waits for a grant. Returns null if the attempt was canceled, or after the backoff if it failed.
+    /// </summary>
     public async Task<Grant?> StandAsync()
     {
         var standsSince = _with.Clock.GetTimestamp();
         using var span = _with.Telemetry.Wait();
-        // Never disposed, because it may be cancelled in the moment in which the store answers.
+        // Not disposed, because another thread may cancel it just as the request completes.
         var standing = new CancellationTokenSource();
         Interlocked.Exchange(ref _standing, standing);
         try
         {
-            // After it can be found by who stops the node.
+            // Checked after the source is published, so that a concurrent Stop is never missed.
             if (Stops)
                 return null;
             using var accepted = _with.Health.IsUnsuitable ? AcceptUnlessRefused() : null;
             if (IsSuspended)
                 await Task.Delay(Timeout.InfiniteTimeSpan, _with.Clock, standing.Token);
-            // After it can be told of a new priority, so that one of both is the newest.
+            // The priority is also read after that, so a concurrent change is either seen here or restarts the attempt.
             var candidacy = Present();
             var requested = _with.StoreTime.Now;
             var grant = _with.StoreTime.FromStore(await _with.Store.AcquireAsync(candidacy, standing.Token), requested);
@@ -74,8 +76,8 @@ internal sealed class Campaign
     }
 
     /// <summary>
-    /// The node presents itself differently: stores that know a waiter by what it said when it lined up would go on
-    /// ranking it by that.
+    /// Cancels the current attempt after a change of priority, because a store ranks a waiter by the priority with
+    /// which it joined the queue.
     /// </summary>
     public void StandAnew()
     {
@@ -93,16 +95,15 @@ internal sealed class Campaign
         StandAnew();
     }
 
-    /// <summary>What was seen of the seat while the node stands.</summary>
+    /// <summary>Passes an observed state of the lease to the current attempt.</summary>
     public void Saw(Sighting sighting) => Volatile.Read(ref _candidacy)?.Saw(_with.StoreTime.ToStore(sighting));
 
-    /// <summary>Until the time has passed or the node stops.</summary>
+    /// <summary>Waits until the time has passed or the campaign is stopped.</summary>
     public async Task PauseAsync(TimeSpan time) => await _pause.ForAsync(time);
 
-    /// <summary>Whether the node stops.</summary>
     public bool Stops => _pause.Stops;
 
-    /// <summary>The node stops: it stands no more, and waits no more.</summary>
+    /// <summary>Cancels the current attempt or delay, and prevents further ones.</summary>
     public void Stop()
     {
         _pause.Stop();
@@ -136,7 +137,9 @@ internal sealed class Campaign
         };
     }
 
-    /// <summary>The node as it stands now, with all that it knows of the seat.</summary>
+    /// <summary>
+    /// Creates the request for an attempt, with this node's current priority and all terms that it knows.
+    /// </summary>
     private Candidacy Present()
     {
         var (node, times) = (_with.Node, _with.Times);
@@ -149,11 +152,11 @@ internal sealed class Campaign
             IsForMigrations = node.Purpose == CandidatePurpose.Migrations,
         };
         var before = Interlocked.Exchange(ref _candidacy, candidacy);
-        // After it can be told itself, so that nothing is missed in between.
+        // Copied after the candidacy is published, so that no observation is missed in between.
         candidacy.SawToken(_observer.HighestTerm);
         if (_observer.LastHeld is { } held)
             candidacy.Saw(_with.StoreTime.ToStore(held));
-        // The last one may have heard of renewals beside a watch that was broken.
+        // The previous attempt may have learned of renewals while the observer was disconnected.
         candidacy.Remember([.. _observer.KnownTerms.Select(_with.StoreTime.ToStore), .. before?.KnownTerms ?? []]);
         return candidacy;
     }

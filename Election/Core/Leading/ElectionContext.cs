@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection;
 
-/// <summary>What the parts of a candidate work with: one object, instead of six to nine references in each part.</summary>
+/// <summary>The dependencies and state that all parts of a candidate share.</summary>
 internal sealed class ElectionContext
 {
     public ElectionContext(

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection;
 
 /// <summary>
-/// One leadership from its grant to its end: runs the work, renews while trust lasts, drains on a resign, and gives
-/// the seat back only after the work has ended or was cut.
+/// Runs one term: starts the leader work, renews the lease while the trust window is open, and drains on a resignation.
+/// It releases the lease only after the work has finished or the drain limit has passed.
 /// </summary>
 internal sealed class LeaderLoop : IClockWatcher
 {
@@ -44,40 +44,44 @@ internal sealed class LeaderLoop : IClockWatcher
 
     public Leadership Leadership { get; }
 
-    /// <summary>Whether the seat is given back at once when the leadership has ended: what is not urgent waits for <see cref="MemberHeartbeat.GaveBack"/>.</summary>
+    /// <summary>
+    /// Whether a release follows the end of the leadership. The heartbeat that reports the end is then deferred until
+    /// after it.
+    /// </summary>
     public bool GivesBack => _givesBack;
 
-    /// <summary>Ends when the seat was given back or lost, and the work has ended.</summary>
+    /// <summary>Completes when the lease is released or lost and the work has finished.</summary>
     public Task Over => _over.Task;
 
-    /// <summary>When it began, as a timestamp.</summary>
+    /// <summary>The timestamp at which the term started.</summary>
     public long StartedAt { get; }
 
-    /// <summary>When the loop last turned, as a timestamp.</summary>
+    /// <summary>The timestamp of the loop's last iteration.</summary>
     public long TurnedAt => Volatile.Read(ref _turnedAt);
 
-    /// <summary>The store or the clock gave reason to doubt the term: renew at once.</summary>
+    /// <summary>Renews immediately, because the store or the clock suggests that the lease may be lost.</summary>
     public void Doubt()
     {
         _doubted = true;
         _wake.Set();
     }
 
-    /// <summary>Asks for an orderly end; the first reason stays.</summary>
+    /// <summary>Requests a handover. Only the first reason is kept.</summary>
     public void Resign(LossReason reason)
     {
         Interlocked.CompareExchange(ref _resignReason, (int)reason, -1);
-        // Also where it resigns already: who disposes the leadership may be the last to whom the loop gives time.
+        // Wake the loop even if it is already draining, because it may be waiting for this caller to dispose the
+        // leadership.
         _wake.Set();
     }
 
-    /// <summary>Wakes the loop after somebody ended the leadership.</summary>
+    /// <summary>Wakes the loop after another thread has ended the leadership.</summary>
     public void Ended() => _wake.Set();
 
-    /// <summary>Whether nobody works under this leadership any more: neither the node's own work, nor who holds it.</summary>
+    /// <summary>Whether the leader work has finished and no caller still holds the leadership.</summary>
     private bool HasEnded => _work.IsCompleted && !Leadership.IsHeld;
 
-    /// <summary>Gives back a seat in which this node never led.</summary>
+    /// <summary>Releases a lease under which this node never led.</summary>
     public async Task GiveBackAsync()
     {
         Leadership.End(LossReason.Stopped);
@@ -85,7 +89,7 @@ internal sealed class LeaderLoop : IClockWatcher
         _over.Set();
     }
 
-    /// <summary>Ends without giving back, after something broke that must not: the seat goes on when its lease ends.</summary>
+    /// <summary>Steps down after an unexpected exception, and leaves the lease to expire.</summary>
     public async Task AbandonAsync()
     {
         try
@@ -99,7 +103,9 @@ internal sealed class LeaderLoop : IClockWatcher
         }
     }
 
-    /// <summary>Begins: from now on trust ends on time, whatever else is late.</summary>
+    /// <summary>
+    /// Registers the trust window with the deadline thread, which ends it on time even if this loop is late.
+    /// </summary>
     public void WatchTrust() => _with.Threads.WatchDeadline(Leadership, Times.Slice);
 
     public async Task RunAsync(IReadOnlyList<Func<Leadership, Task>> whileLeading)
@@ -108,7 +114,7 @@ internal sealed class LeaderLoop : IClockWatcher
         ((IClockWatcher)this).ClocksParted(Clocks.Offset);
         try
         {
-            // On a starved pool the term may be over before it began.
+            // If the thread pool is starved, the trust window may have closed already.
             if (whileLeading.Count > 0 && Leadership.IsTrusted)
                 _work = StartWork(whileLeading);
             while (Leadership.IsTrusted && ResignReason is null)
@@ -117,14 +123,14 @@ internal sealed class LeaderLoop : IClockWatcher
                 await RenewIfDueAsync(isDue: !wasWoken);
             }
 
-            // Nobody else may have looked at the clock yet: whoever finds the end says so.
+            // This loop may notice the expiry before the deadline thread does.
             if (!Leadership.IsTrusted)
                 Leadership.End(LossReason.Expired);
             else if (ResignReason is { } reason)
                 await HandOverAsync(reason);
             await AwaitWorkAsync();
-            // Another thread may have ended the leadership and be about to tell: the next term, of this node or of
-            // another to whom the seat is given, must not begin before.
+            // Another thread may have ended the leadership and still be notifying listeners. No later term may start
+            // before it has finished.
             await Leadership.Told;
             if (Leadership.EndedBecause is LossReason.Expired or LossReason.Lost && _work.IsCompleted)
                 await ReleaseOverAsync();
@@ -136,7 +142,9 @@ internal sealed class LeaderLoop : IClockWatcher
         }
     }
 
-    /// <summary>Tells the work to stop and goes on renewing until it has ended or the drain limit has come.</summary>
+    /// <summary>
+    /// Signals the work to stop, renews until it has finished or the drain limit has passed, and releases.
+    /// </summary>
     private async Task HandOverAsync(LossReason reason)
     {
         using var span = _with.Telemetry.StartHandOver(Leadership.Token, reason);
@@ -158,7 +166,7 @@ internal sealed class LeaderLoop : IClockWatcher
         _givesBack = reason != LossReason.Expired;
         try
         {
-            // Believing ends before the seat is free; the other way round, two nodes would lead for as long as it takes.
+            // Step down before the release. In the other order, two nodes would lead for a moment.
             if (Leadership.End(reason) && reason != LossReason.Expired)
             {
                 using (ElectionTelemetry.StartStep("release"))
@@ -172,7 +180,7 @@ internal sealed class LeaderLoop : IClockWatcher
         }
     }
 
-    /// <summary>Renews when it is time or when in doubt, and says when to renew next.</summary>
+    /// <summary>Renews the lease if that is due or the term is in doubt, and schedules the next renewal.</summary>
     private async Task RenewIfDueAsync(bool isDue = false)
     {
         Volatile.Write(ref _turnedAt, Clock.GetTimestamp());
@@ -186,7 +194,7 @@ internal sealed class LeaderLoop : IClockWatcher
         try
         {
             using var limit = new CancellationTokenSource(Times.RenewPeriod, Clock);
-            // Also where a store does not obey its token the loop must come back for the next try.
+            // The timeout applies even if the store ignores its token, so that the loop can retry.
             var answer = await _with.Store.RenewAsync(Leadership.Term, Times.Lease, limit.Token).Within(Timeout.InfiniteTimeSpan, Clock, limit.Token);
             _with.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), null);
             _with.Health.Reached();
@@ -197,9 +205,9 @@ internal sealed class LeaderLoop : IClockWatcher
         }
         catch (Exception thrown)
         {
-            // Only its limit cancels a renewal.
+            // Only the timeout cancels a renewal.
             var exception = thrown is OperationCanceledException ? new TimeoutException() : thrown;
-            // Unknown: the renewal may or may not have been applied. Trust is neither stretched nor ended.
+            // The renewal may or may not have been applied, so the trust window is neither extended nor closed.
             _with.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), exception);
             ElectionTelemetry.Fail(span, exception);
             _with.Health.Failed(exception);
@@ -220,7 +228,7 @@ internal sealed class LeaderLoop : IClockWatcher
     {
         try
         {
-            // A process that ends has less time: with a store that hangs the seat is lost with its lease either way.
+            // Shutdown waits only briefly. If the store hangs, the lease expires anyway.
             await ReleaseWithinAsync(ResignReason == LossReason.Stopped && Times.Lease > LongestStop ? LongestStop : Times.Lease);
             _with.Health.Reached();
         }
@@ -232,8 +240,9 @@ internal sealed class LeaderLoop : IClockWatcher
     }
 
     /// <summary>
-    /// After the end of trust the store may still hold the seat for this node, because a renewal was applied and its answer lost; so may the voters
-    /// of a quorum. It is given back, so that nobody waits for that lease. The store is probably away, and the next campaign waits only shortly.
+    /// Releases after the term has expired or was lost. The store may still hold the lease, if a renewal was applied
+    /// and its response lost, and other nodes should not wait for that. The timeout is short, because the store is
+    /// probably unavailable and the next campaign waits for this.
     /// </summary>
     private async Task ReleaseOverAsync()
     {
@@ -256,8 +265,8 @@ internal sealed class LeaderLoop : IClockWatcher
     private Task StartWork(IReadOnlyList<Func<Leadership, Task>> whileLeading) => _with.Threads.Start(() => RunWorkAsync(whileLeading));
 
     /// <summary>
-    /// Each started on its own: one that throws or blocks before its first await would otherwise keep the others
-    /// from starting, or have the seat released while those before it still run.
+    /// Starts each function separately. Otherwise one that throws or blocks before its first await would prevent the
+    /// others from starting, or let the lease be released while they still run.
     /// </summary>
     private Task RunWorkAsync(IReadOnlyList<Func<Leadership, Task>> whileLeading) =>
         Task.WhenAll(whileLeading.Select(work => _with.Threads.Start(() => RunAsync(work))));
@@ -270,7 +279,7 @@ internal sealed class LeaderLoop : IClockWatcher
         }
         catch (OperationCanceledException) when (Leadership.Resigning.IsCancellationRequested)
         {
-            // The work obeyed.
+            // The work stopped as requested.
         }
         catch (Exception exception)
         {
@@ -279,8 +288,8 @@ internal sealed class LeaderLoop : IClockWatcher
     }
 
     /// <summary>
-    /// A new campaign before the old work has ended could run the same job twice on this node. Bounded, because work
-    /// that ignores its token must not keep the node out of the election for ever.
+    /// Waits for the work, because a new term could otherwise run the same job twice on this node. The wait is bounded,
+    /// so that work that ignores its token cannot keep the node out of the election forever.
     /// </summary>
     private async Task AwaitWorkAsync()
     {
@@ -291,7 +300,7 @@ internal sealed class LeaderLoop : IClockWatcher
         var limit = Clock.After(Times.DrainLimit + Times.Lease);
         while (!_work.IsCompleted && Clock.GetTimestamp() < limit)
         {
-            // Whoever asks whether the loop stands still must not mistake patience for it.
+            // Report progress, so that the health check does not mistake this wait for a hang.
             Volatile.Write(ref _turnedAt, Clock.GetTimestamp());
             await _wake.WaitUntilAsync(Math.Min(_reportedOverrun ? limit : drainEndsAt, Clock.After(Times.Lease)));
             ReportOverrun();
@@ -310,7 +319,9 @@ internal sealed class LeaderLoop : IClockWatcher
         static (_, wake) => ((Wake)wake!).Set(), _wake, CancellationToken.None,
         TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-    /// <summary>What moved the clocks apart may have outlasted the lease: renew at once.</summary>
+    /// <summary>
+    /// Renews immediately, because the pause that made the clocks diverge may have outlasted the lease.
+    /// </summary>
     void IClockWatcher.ClocksParted(TimeSpan offset)
     {
         var apart = offset - _clockOffset;

@@ -1,6 +1,6 @@
 namespace AspireElection;
 
-/// <summary>The durations of an election, worked out from its options.</summary>
+/// <summary>The effective durations of an election, derived from its options.</summary>
 internal sealed record LeadershipTimes(
     TimeSpan Lease,
     TimeSpan Margin,
@@ -11,21 +11,23 @@ internal sealed record LeadershipTimes(
 {
     private static LeadershipTimes? s_last;
 
-    /// <summary>How long trust lasts from the sending of a confirmed request.</summary>
+    /// <summary>The length of the trust window, counted from when a confirmed request was sent.</summary>
     public TimeSpan Trust => Lease - Margin;
 
-    /// <summary>The longest sleep without a look at the clock.</summary>
+    /// <summary>The maximum time that a wait goes without reading the clock.</summary>
     public TimeSpan Slice => Lease / 10;
 
-    /// <summary>By how much a renewal or a heartbeat may be early, to go with those of other elections.</summary>
+    /// <summary>How early a renewal or a heartbeat may be sent, to batch it with those of other elections.</summary>
     public TimeSpan Slack => RenewPeriod / 4;
 
     public TimeSpan HeartbeatPeriod => Shorter(NodeTimeout / 3, Lease);
 
-    /// <summary>How long an answer about the members is waited for.</summary>
+    /// <summary>The timeout of a membership request.</summary>
     public TimeSpan MembersBound => Lease < TimeSpan.FromSeconds(1) ? TimeSpan.FromSeconds(1) : Lease;
 
-    /// <summary>Thousands of elections of a process have the same: they share one.</summary>
+    /// <summary>
+    /// Reuses the previous instance if it is equal, because the elections of a process usually share their durations.
+    /// </summary>
     public static LeadershipTimes From(ElectionOptions options)
     {
         var times = Of(options);

@@ -2,21 +2,23 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>Who makes way for whom: a leader for a better candidate, and a leader that an operator resigned for the others.</summary>
+/// <summary>
+/// Decides when a leader yields to a candidate with a higher priority, and how long it waits after resigning.
+/// </summary>
 internal sealed class MakingWay(CandidateId self, MemberHeartbeat heartbeat, SeatObserver seat, LeadershipTimes times, TimeProvider clock)
 {
-    /// <summary>Whether a living member of strictly higher priority stands.</summary>
+    /// <summary>Whether a live candidate has a strictly higher priority.</summary>
     /// <remarks>
-    /// Not in the first lease of a term: the better one may be the operator's resigned leader, which does not stand
-    /// yet; the seat would go back and forth until it does.
+    /// Always false during the first lease duration of a term. That candidate may have just resigned and not be
+    /// campaigning yet, and leadership would then move back and forth.
     /// </remarks>
     public bool BetterStands(LeaderLoop leaderLoop, int priority) =>
         clock.GetElapsedTime(leaderLoop.StartedAt) > times.Lease + times.RetryPeriod &&
         heartbeat.Alive.Any(m => m.Priority > priority && m.Role is Role.Follower or Role.Candidate);
 
     /// <summary>
-    /// After a resign by an operator: somebody else's turn, for one lease, unless there is nobody else. Others on the
-    /// list may have been resigned as well, or be cut off: where none takes the seat, this node stands again.
+    /// After an explicit resignation, stays out of the election for one lease duration if there are other candidates.
+    /// They may have resigned too, or be partitioned, so the wait ends if the lease stays free for a retry period.
     /// </summary>
     public async Task HoldOffAsync(Campaign campaign)
     {

@@ -2,35 +2,34 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>The pauses of a loop after what failed, from a retry period to a lease.</summary>
+/// <summary>The backoff of a loop after a failure, which grows from one retry period to one lease duration.</summary>
 internal sealed class RetryPause(ElectionContext with)
 {
-    // Made when needed: most of thousands of elections never pause.
+    // Created on first use, because a process may have thousands of elections that never fail.
     private Backoff? _backoff;
     private Wake? _wake;
     private volatile bool _stops;
 
-    /// <summary>Whether the node stops.</summary>
     public bool Stops => _stops;
 
-    /// <summary>The store answered.</summary>
+    /// <summary>Restores the initial delay after a success.</summary>
     public void Reset() => _backoff = null;
 
-    /// <summary>Longer each time, until the node stops.</summary>
+    /// <summary>Waits for the next, longer delay, or until <see cref="Stop"/> is called.</summary>
     public ValueTask NextAsync() => ForAsync((_backoff ??= new(with.Times.RetryPeriod, with.Times.Lease, with.Random)).Next());
 
-    /// <summary>For this time, until the node stops.</summary>
+    /// <summary>Waits for a fixed time, or until <see cref="Stop"/> is called.</summary>
     public async ValueTask ForAsync(TimeSpan time)
     {
         var wake = new Wake(with.Clock, with.Times.Slice);
-        // A full fence, as in Stop: one of both sees the other.
+        // With a full barrier here and in Stop, at least one of them sees the other's write.
         Interlocked.Exchange(ref _wake, wake);
         if (!_stops)
             await wake.WaitUntilAsync(with.Clock.After(time));
         _wake = null;
     }
 
-    /// <summary>The node stops: there are no pauses any more.</summary>
+    /// <summary>Ends the current delay, and makes all later ones return immediately.</summary>
     public void Stop()
     {
         _stops = true;

@@ -3,7 +3,9 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>Whether the store answers: one log line when an outage begins, one each minute, one when it ends.</summary>
+/// <summary>
+/// Tracks whether the store is available. It logs when an outage starts, once a minute during it, and when it ends.
+/// </summary>
 internal sealed class StoreHealth(ElectionContext with)
 {
     private static readonly TimeSpan Reminder = TimeSpan.FromMinutes(1);
@@ -18,7 +20,7 @@ internal sealed class StoreHealth(ElectionContext with)
     /// <summary>Whether the last campaign was refused. Successful heartbeats do not end that outage.</summary>
     public bool IsUnsuitable { get => _isUnsuitable; set => _isUnsuitable = value; }
 
-    /// <summary>What is wrong, in one line; null while the store answers.</summary>
+    /// <summary>A one-line description of the current error, or null while the store is available.</summary>
     public string? Trouble
     {
         get
@@ -28,7 +30,7 @@ internal sealed class StoreHealth(ElectionContext with)
         }
     }
 
-    /// <summary>How long the store has not answered; zero while it does.</summary>
+    /// <summary>How long the store has been unavailable, or zero while it is available.</summary>
     public TimeSpan Outage
     {
         get
@@ -38,12 +40,12 @@ internal sealed class StoreHealth(ElectionContext with)
         }
     }
 
-    /// <summary>When it last failed to answer, as a timestamp; the least value before the first time.</summary>
+    /// <summary>The timestamp of the last failure, or <see cref="long.MinValue"/> if there was none.</summary>
     public long FailedAt => Interlocked.Read(ref _failedAt);
 
     /// <summary>
-    /// A heartbeat is due each lease at the latest. One to a server that stands still is not answered, which is no failure before its
-    /// bound is over: for a second lease everything would look well.
+    /// Whether a response is overdue, given that a heartbeat is sent at least once per lease duration. Without this
+    /// check, a frozen server would appear available until that heartbeat timed out.
     /// </summary>
     private bool IsSilent => with.Clock.GetElapsedTime(_lastReached) > with.Times.Lease + with.Times.RetryPeriod;
 
@@ -63,7 +65,10 @@ internal sealed class StoreHealth(ElectionContext with)
         }
     }
 
-    /// <summary>Ends no outage while heartbeats are refused: a replica, or a server with a full disk, can still be read.</summary>
+    /// <summary>
+    /// Counts a read as a success, unless heartbeats are refused: a replica or a server with a full disk still serves
+    /// reads.
+    /// </summary>
     public void SawSeat()
     {
         if (!_refusesHeartbeats)

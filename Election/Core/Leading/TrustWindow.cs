@@ -1,21 +1,23 @@
 namespace AspireElection;
 
 /// <summary>
-/// Until when a leader may believe in its term. Whether it leads is worked out at the moment of asking; once the
-/// answer was no, it is never yes again for this window, whatever arrives later.
+/// The time during which a leader may act on its term. Each check reads the clock, and once a check has returned false,
+/// no late confirmation can reopen the window.
 /// </summary>
 internal sealed class TrustWindow(TimeProvider clock, long until)
 {
-    // Once closed, the complement of when that was: below zero, as no timestamp is.
+    // Once closed, this holds the bitwise complement of the closing time, which is negative, unlike any timestamp.
     private long _until = until;
 
-    /// <summary>The end of trust; <see cref="long.MinValue"/> once closed.</summary>
+    /// <summary>The timestamp at which the window ends, or <see cref="long.MinValue"/> once it is closed.</summary>
     public long Until => Volatile.Read(ref _until) is >= 0 and var until ? until : long.MinValue;
 
-    /// <summary>When it was closed, or ended before somebody saw that; null while it is neither.</summary>
+    /// <summary>
+    /// The timestamp at which the window was closed or expired, or null until a caller has closed it.
+    /// </summary>
     public long? EndedAt => Volatile.Read(ref _until) is < 0 and var ended ? ~ended : null;
 
-    /// <summary>One clock read, no allocation.</summary>
+    /// <summary>Whether the window is open at this instant. Reads the clock once and does not allocate.</summary>
     public bool IsOpen
     {
         get
@@ -26,15 +28,15 @@ internal sealed class TrustWindow(TimeProvider clock, long until)
                 var until = Volatile.Read(ref _until);
                 if (now < until)
                     return true;
-                // Whoever sees the end first closes the window: otherwise a renewal that arrives just now would
-                // make another caller's later question true again.
+                // The first caller that sees the expiry closes the window. Otherwise a concurrent renewal could make a
+                // later check return true again.
                 if (until < 0 || Interlocked.CompareExchange(ref _until, ~until, until) == until)
                     return false;
             }
         }
     }
 
-    /// <summary>Stretches trust; false when the window was over before the confirmation arrived.</summary>
+    /// <summary>Extends the window. Returns false if it closed before the confirmation arrived.</summary>
     public bool Extend(long newUntil)
     {
         while (IsOpen)
@@ -49,13 +51,13 @@ internal sealed class TrustWindow(TimeProvider clock, long until)
         return false;
     }
 
-    /// <summary>Ends trust now.</summary>
+    /// <summary>Closes the window immediately.</summary>
     public void Close()
     {
         while (IsOpen)
         {
             var until = Volatile.Read(ref _until);
-            // Who closed it before has said when.
+            // If it is already closed, keep the earlier closing time.
             if (until < 0 || Interlocked.CompareExchange(ref _until, ~clock.GetTimestamp(), until) == until)
                 return;
         }

@@ -3,12 +3,12 @@ using System.Diagnostics;
 namespace AspireElection.Timing;
 
 /// <summary>
-/// Starts what goes on for long without the context of whoever needs it first. Otherwise all that it does for days would hang below the
-/// span in which it was started.
+/// Starts a long-running task without the caller's execution context. Otherwise everything that it does for days would
+/// be traced under the span that happened to start it.
 /// </summary>
 internal static class Apart
 {
-    /// <summary>As a call, up to its first wait.</summary>
+    /// <summary>Runs the function synchronously up to its first await.</summary>
     public static Task Start(Func<Task> loop)
     {
         var span = Activity.Current;

@@ -3,12 +3,13 @@ using System.Runtime.InteropServices;
 namespace AspireElection.Timing;
 
 /// <summary>
-/// A <see cref="TimeProvider"/> whose timestamps go on while the host is suspended. The clocks that .NET offers stand
-/// still in a suspend on Linux: a leader would wake up and trust in a lease that ended hours ago.
+/// A <see cref="TimeProvider"/> whose timestamps keep advancing while the machine is suspended. The clocks of .NET stop
+/// during a suspend on Linux, so a leader would resume and trust a lease that expired hours ago.
 /// </summary>
 /// <remarks>
-/// Linux: <c>CLOCK_BOOTTIME</c>; Windows: the performance counter; macOS: <c>CLOCK_MONOTONIC_RAW</c>. Timers are the
-/// system's and do stand still, therefore waits for a deadline are cut into slices and look at the clock after each.
+/// It uses <c>CLOCK_BOOTTIME</c> on Linux, the performance counter on Windows and <c>CLOCK_MONOTONIC_RAW</c> on macOS.
+/// Its timers are the system's, which do stop during a suspend, so the library checks this clock periodically while it
+/// waits for a deadline.
 /// </remarks>
 public sealed partial class BootClock : TimeProvider
 {
@@ -24,7 +25,7 @@ public sealed partial class BootClock : TimeProvider
     {
     }
 
-    /// <summary>The one clock of the process.</summary>
+    /// <summary>The shared instance.</summary>
     public static BootClock Instance { get; } = new();
 
     /// <inheritdoc/>
@@ -46,8 +47,9 @@ public sealed partial class BootClock : TimeProvider
     private static partial int ClockGetTime(int clock, out Timespec time);
 
     /// <summary>
-    /// In a 32-bit process, the layout that <c>clock_gettime</c> expects depends on the C library. This entry point has a 64-bit
-    /// <c>time_t</c> in both glibc 2.34 and musl 1.2, and .NET 10 does not run on earlier versions on 32-bit Arm.
+    /// In a 32-bit process, the layout that <c>clock_gettime</c> expects depends on the C library. This entry point has
+    /// a 64-bit <c>time_t</c> in both glibc 2.34 and musl 1.2, and .NET 10 does not run on earlier versions on 32-bit
+    /// Arm.
     /// </summary>
     [LibraryImport("libc", EntryPoint = "__clock_gettime64")]
     [SuppressGCTransition]

@@ -1,13 +1,13 @@
 namespace AspireElection.Timing;
 
-/// <summary>Waits with a bound for what may not obey its cancellation token.</summary>
+/// <summary>Timeouts for operations that may ignore their cancellation token.</summary>
 internal static class BoundedWait
 {
     /// <summary>
-    /// Waits for no longer than <paramref name="bound"/>. Should it fail later, somebody has looked: a host that listens to
-    /// <see cref="TaskScheduler.UnobservedTaskException"/> would be told of an outage a second time, and as a mistake of this library's.
+    /// Waits for at most <paramref name="bound"/>. A later failure of the operation is observed, so that an outage is
+    /// not reported again through <see cref="TaskScheduler.UnobservedTaskException"/>.
     /// </summary>
-    /// <exception cref="TimeoutException">It took longer.</exception>
+    /// <exception cref="TimeoutException">The operation did not complete in time.</exception>
     public static Task<T> Within<T>(this ValueTask<T> asked, TimeSpan bound, TimeProvider clock, CancellationToken cancellationToken = default)
     {
         var task = asked.AsTask();
@@ -27,7 +27,10 @@ internal static class BoundedWait
     public static Task PauseAsync(this TimeProvider clock, TimeSpan duration, CancellationToken cancellationToken) =>
         Task.WhenAny(Task.Delay(duration, clock, cancellationToken));
 
-    /// <summary>Waits until the task completes, the limit passes or the token is cancelled, without throwing. Returns whether the task has completed.</summary>
+    /// <summary>
+    /// Waits until the task completes, the limit passes or the token is canceled, without throwing. Returns whether the
+    /// task has completed.
+    /// </summary>
     public static async Task<bool> CompletesWithinAsync(this Task task, TimeSpan limit, TimeProvider clock, CancellationToken cancellationToken = default)
     {
         if (task.IsCompleted)

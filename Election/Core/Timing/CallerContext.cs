@@ -1,18 +1,22 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// Keeps the library's continuations off the caller's <see cref="SynchronizationContext"/> and <see cref="TaskScheduler"/>, so that a UI thread can block
-/// on any call. Every public asynchronous method begins with <c>using var detached = CallerContext.Leave();</c>.
+/// Keeps the library's continuations off the caller's <see cref="SynchronizationContext"/> and
+/// <see cref="TaskScheduler"/>, so that a UI thread can block on any call. Every public asynchronous method starts with
+/// <c>using var detached = CallerContext.Leave();</c>.
 /// </summary>
 /// <remarks>
-/// This is done at the entry points and not at each <c>await</c>, because the simulation must receive every continuation to replay a seed.
-/// The base class posts to the thread pool, and a pool thread has no context.
+/// This is done at the entry points and not at each <c>await</c>, because the simulation must receive every
+/// continuation to replay a seed. The base class posts to the thread pool, and a pool thread has no context.
 /// </remarks>
 internal sealed class CallerContext : SynchronizationContext, IDisposable
 {
     private readonly SynchronizationContext? _caller = Current;
 
-    /// <summary>Hides the caller's context until the result is disposed or the calling async method yields. Null if there is none to hide.</summary>
+    /// <summary>
+    /// Hides the caller's context until the result is disposed or the calling async method yields. Null if there is
+    /// none to hide.
+    /// </summary>
     public static CallerContext? Leave()
     {
         if (Current is CallerContext or ISimulatedContext || (Current is null && TaskScheduler.Current == TaskScheduler.Default))
@@ -55,5 +59,7 @@ internal sealed class CallerContext : SynchronizationContext, IDisposable
     }
 }
 
-/// <summary>Marks the <see cref="SynchronizationContext"/> of a deterministic simulation, which the library never leaves.</summary>
+/// <summary>
+/// Marks the <see cref="SynchronizationContext"/> of a deterministic simulation, which the library never leaves.
+/// </summary>
 internal interface ISimulatedContext;

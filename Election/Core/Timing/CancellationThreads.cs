@@ -1,17 +1,16 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// Threads of their own that cancel. Cancelling runs the callbacks of users, which may block: on the election loop or
-/// on the deadline thread they would hold up everybody's deadlines.
+/// Cancels tokens on dedicated threads. Cancellation runs the application's callbacks, which may block, and on an
+/// election loop or the deadline thread they would delay the deadlines of all elections.
 /// </summary>
 /// <remarks>
-/// One thread serves all while nobody blocks. While a callback blocks, others take over what comes after it, in
-/// particular the loss that follows a resign; so one election's bad callback does not keep the work of another from
-/// being told. Beyond <see cref="Most"/> blocked ones, the rest waits for the first that ends.
+/// One thread is enough until a callback blocks. More are then started, up to <see cref="Most"/>, so that later
+/// cancellations still arrive, including the loss that follows a resignation and those of other elections.
 /// </remarks>
 internal sealed class CancellationThreads
 {
-    /// <summary>How many callbacks may block at one time before others have to wait for them.</summary>
+    /// <summary>How many callbacks may block at the same time before further cancellations are queued.</summary>
     public const int Most = 16;
 
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(10);
@@ -48,17 +47,18 @@ internal sealed class CancellationThreads
             }
             catch (AggregateException)
             {
-                // A user's callback threw. The token is cancelled all the same, and the next leadership's end must
-                // not depend on it.
+                // An application's callback threw. The token is canceled regardless, and this thread must keep running.
             }
             catch (ObjectDisposedException)
             {
-                // Nobody listens any more.
+                // The owner has disposed the source, so there is nothing left to cancel.
             }
         }
     }
 
-    /// <summary>What to cancel next; null when a thread too many has waited for long enough.</summary>
+    /// <summary>
+    /// Waits for the next source. Returns null if this is a surplus thread that has been idle for too long.
+    /// </summary>
     private CancellationTokenSource? Next()
     {
         lock (_gate)

@@ -1,6 +1,6 @@
 namespace AspireElection.Timing;
 
-/// <summary>Timestamps and durations of a <see cref="TimeProvider"/>.</summary>
+/// <summary>Converts between durations and the timestamps of a <see cref="TimeProvider"/>.</summary>
 internal static class ClockArithmetic
 {
     public static long ToTicksOf(this TimeSpan duration, TimeProvider clock) =>
@@ -9,7 +9,7 @@ internal static class ClockArithmetic
     public static long After(this TimeProvider clock, TimeSpan duration) =>
         clock.GetTimestamp() + duration.ToTicksOf(clock);
 
-    /// <summary>From now until <paramref name="timestamp"/>; zero when it has passed.</summary>
+    /// <summary>Returns the time until <paramref name="timestamp"/>, or zero if it has passed.</summary>
     public static TimeSpan Until(this TimeProvider clock, long timestamp)
     {
         var left = timestamp - clock.GetTimestamp();
@@ -17,8 +17,7 @@ internal static class ClockArithmetic
     }
 
     /// <summary>
-    /// Rounded up to what timers can do. They cut a duration to whole milliseconds: a wait for the last half of one
-    /// would end at once, again and again, until the time has come.
+    /// Rounds up to whole milliseconds. Timers round down, so a wait for less than one would spin until it is due.
     /// </summary>
     public static TimeSpan ForTimer(this TimeSpan duration) => TimeSpan.FromMilliseconds(Math.Ceiling(duration.TotalMilliseconds));
 }

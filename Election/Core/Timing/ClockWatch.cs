@@ -1,27 +1,27 @@
 namespace AspireElection.Timing;
 
-/// <summary>Somebody who has to know when the wall clock and the boot clock part.</summary>
+/// <summary>Receives a notification when the wall clock jumps relative to the boot clock.</summary>
 internal interface IClockWatcher
 {
-    /// <summary>They parted; called on the ticker's thread, must not block nor throw.</summary>
-    /// <param name="offset">How far the wall clock is ahead of the boot clock now, as <see cref="ClockWatch.Offset"/>.</param>
+    /// <summary>Called by the ticker after a jump. Must not block or throw.</summary>
+    /// <param name="offset">The new value of <see cref="ClockWatch.Offset"/>.</param>
     void ClocksParted(TimeSpan offset);
 }
 
 /// <summary>
-/// Notices when the wall clock and the boot clock part: the host was restored, its clock was stepped, or it slept. The
-/// wall clock decides nothing, but such a host has reason to ask the store at once whether it still leads.
+/// Detects jumps of the wall clock relative to the boot clock, as after a restored snapshot, a clock step or a suspend.
+/// The wall clock decides nothing, but a jump is a reason for a leader to renew immediately.
 /// </summary>
 internal sealed class ClockWatch(TimeProvider clock)
 {
-    /// <summary>Below what anybody cares for; it spares thousands of watchers a call for nothing.</summary>
+    /// <summary>Smaller jumps are ignored, which avoids needless calls to thousands of watchers.</summary>
     private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(1);
 
     private readonly Lock _gate = new();
     private readonly HashSet<IClockWatcher> _watchers = [];
     private TimeSpan _told;
 
-    /// <summary>How far the wall clock is ahead of the boot clock: a meaningless number, whose changes tell.</summary>
+    /// <summary>The wall clock minus the boot clock. Only changes of this value are meaningful.</summary>
     public TimeSpan Offset => TimeSpan.FromTicks(clock.GetUtcNow().Ticks) - clock.GetElapsedTime(0);
 
     public void Add(IClockWatcher watcher)
@@ -36,10 +36,10 @@ internal sealed class ClockWatch(TimeProvider clock)
             _watchers.Remove(watcher);
     }
 
-    /// <summary>Whether the clocks have parted since somebody was told of it.</summary>
+    /// <summary>Whether the clock has jumped since the last notification.</summary>
     public bool HaveParted => Parted() is not null;
 
-    /// <summary>Compares the clocks, and tells everybody when they have parted since they were told last.</summary>
+    /// <summary>Notifies all watchers if the clock has jumped since the last notification.</summary>
     public void Look()
     {
         IClockWatcher[] watchers;
@@ -60,7 +60,7 @@ internal sealed class ClockWatch(TimeProvider clock)
     {
         var before = clock.GetTimestamp();
         var offset = Offset;
-        // A pause between the reading of both clocks is no step of one of them.
+        // A pause between the two reads would be mistaken for a jump.
         return clock.GetElapsedTime(before) <= Least && (offset - _told).Duration() >= Least ? offset : null;
     }
 }

@@ -1,13 +1,15 @@
 namespace AspireElection.Timing;
 
-/// <summary>Something that happens once; a task of it exists only once somebody waits, which saves 300 bytes in each election.</summary>
+/// <summary>
+/// A one-time signal whose task is allocated only if it is awaited. An election saves about 300 bytes that way.
+/// </summary>
 internal struct Completion
 {
     private static readonly TaskCompletionSource Over = NewOver();
 
     private TaskCompletionSource? _source;
 
-    /// <summary>Ends when it has happened.</summary>
+    /// <summary>Completes when <see cref="Set"/> is called.</summary>
     public Task Task
     {
         get
@@ -19,7 +21,6 @@ internal struct Completion
         }
     }
 
-    /// <summary>It has happened.</summary>
     public void Set() => (Interlocked.CompareExchange(ref _source, Over, null) ?? Over).TrySetResult();
 
     private static TaskCompletionSource NewOver()

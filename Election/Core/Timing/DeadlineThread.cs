@@ -1,8 +1,8 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// One thread of the process that ends trust on time. A timer of the pool would be late when the pool is starved,
-/// and would stand still while the host is suspended.
+/// The dedicated thread that ends the trust windows of this process on time. A thread pool timer would be late if the
+/// pool is starved, and would stop while the machine is suspended.
 /// </summary>
 internal sealed class DeadlineThread
 {
@@ -41,13 +41,13 @@ internal sealed class DeadlineThread
             }
             catch (Exception)
             {
-                // Trust has ended; a logger or a listener of the user's threw when it was told. Everybody else's
-                // deadlines, and the process, must not end with it.
+                // The trust window is already closed, and an application's logger or listener threw afterwards. That
+                // must not end the process or this thread, which serves all elections.
             }
         }
     }
 
-    /// <summary>Waits for the next deadline that has come.</summary>
+    /// <summary>Blocks until a deadline is due, and returns it.</summary>
     private IDeadline NextDue()
     {
         lock (_gate)

@@ -1,41 +1,44 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// Where the parts of the core run that must not depend on a free pool thread, and where user code runs. One seam,
-/// so that a simulation can run all of it in its own order on one thread.
+/// Schedules application code, and the parts of an election that must not depend on a free pool thread. The simulation
+/// replaces it, to run everything on one thread in a reproducible order.
 /// </summary>
 internal abstract class ElectionThreads
 {
-    /// <summary>The threads of this process.</summary>
+    /// <summary>The implementation that uses real threads.</summary>
     public static ElectionThreads OfProcess { get; } = new ProcessThreads(BootClock.Instance);
 
     /// <summary>
-    /// Ends it when the clock has reached the timestamp that it gives at that time; <see cref="long.MinValue"/> takes the
-    /// watch away.
+    /// Calls <see cref="IDeadline.EndOnTime"/> when the clock reaches <see cref="IDeadline.EndDueAt"/>, which may move
+    /// in the meantime.
     /// </summary>
     public abstract void WatchDeadline(IDeadline deadline, TimeSpan slice);
 
-    /// <summary>Cancels from a thread on which callbacks of users may block without hindering the core.</summary>
+    /// <summary>
+    /// Cancels on a thread where the application's callbacks can block without delaying the election.
+    /// </summary>
     public abstract void Cancel(CancellationTokenSource source);
 
-    /// <summary>To be awaited by a loop of the core that begins: whoever started it goes on.</summary>
+    /// <summary>A loop awaits this first, so that it does not run on the thread that started it.</summary>
     public abstract ValueTask OffTheCallerAsync();
 
     /// <summary>
-    /// What another loop completes, to be waited for with a bound. A simulation follows it first: such a wait ends on the pool.
-    /// So does each step of a channel's <c>ReadAllAsync</c>, which the core does without: one seed would not replay one history.
+    /// Wraps a task of another loop before it is awaited with a timeout. Such a wait resumes on the thread pool, so the
+    /// simulation intercepts it to keep seeds reproducible. For the same reason, the election does not use a channel's
+    /// <c>ReadAllAsync</c>.
     /// </summary>
     public virtual Task<T> Follow<T>(Task<T> task) => task;
 
     /// <inheritdoc cref="Follow{T}"/>
     public virtual Task Follow(Task task) => task;
 
-    /// <summary>Starts work that is not the core's own.</summary>
+    /// <summary>Starts application code on the thread pool.</summary>
     public abstract Task Start(Func<Task> work);
 
     /// <summary>
-    /// The same on a thread of its own, up to its first wait: of work that blocks there may be more than the pool has threads, and renewals
-    /// need one too.
+    /// Runs application code on a dedicated thread up to its first await. Code that blocks could otherwise starve the
+    /// thread pool, which renewals need.
     /// </summary>
     public virtual Task StartApart(Func<Task> work) => Start(work);
 

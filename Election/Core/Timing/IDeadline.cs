@@ -1,11 +1,13 @@
 namespace AspireElection.Timing;
 
-/// <summary>Something that has to be ended on time.</summary>
+/// <summary>Something that must end on time, such as a trust window.</summary>
 internal interface IDeadline
 {
-    /// <summary>When, as a timestamp; it may move. <see cref="long.MinValue"/> once it was ended.</summary>
+    /// <summary>
+    /// The timestamp of the deadline, which may be extended, or <see cref="long.MinValue"/> once it has ended.
+    /// </summary>
     long EndDueAt { get; }
 
-    /// <summary>The time has come.</summary>
+    /// <summary>Called when the deadline has passed.</summary>
     void EndOnTime();
 }

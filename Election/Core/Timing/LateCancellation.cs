@@ -1,6 +1,6 @@
 namespace AspireElection.Timing;
 
-/// <summary>A cancellation of which nothing exists until somebody asks for its token.</summary>
+/// <summary>A cancellation source that is allocated only when its token is first requested.</summary>
 internal struct LateCancellation
 {
     private static readonly CancellationTokenSource Cancelled = new();
@@ -17,7 +17,7 @@ internal struct LateCancellation
         }
     }
 
-    /// <summary>Cancels it on a thread on which callbacks of users may block.</summary>
+    /// <summary>Cancels on a thread where the application's callbacks may block.</summary>
     public void Cancel(ElectionThreads threads)
     {
         if (Interlocked.CompareExchange(ref _source, Cancelled, null) is { } source && source != Cancelled)

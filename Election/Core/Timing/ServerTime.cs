@@ -1,8 +1,8 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// The time of a server that tells none but the second in the head of each HTTP answer; within that second the node's own
-/// clock tells the rest, so that a node whose clock is wrong is wrong by less than one.
+/// Estimates a server's time from the <c>Date</c> header of its responses. The header has a resolution of one second,
+/// and the local clock supplies the fraction, so the error stays below a second even if the local clock is wrong.
 /// </summary>
 internal sealed class ServerTime(TimeProvider clock)
 {
@@ -14,7 +14,7 @@ internal sealed class ServerTime(TimeProvider clock)
     private long _heardAt;
     private long _askAt = long.MinValue;
 
-    /// <summary>Whether the time has to be asked for, for the first time or again, where no usual answer tells it.</summary>
+    /// <summary>Whether the estimate is missing or stale, for a store whose regular responses carry no date.</summary>
     public bool IsDue => clock.GetTimestamp() >= Volatile.Read(ref _askAt);
 
     public DateTimeOffset Now
@@ -35,7 +35,7 @@ internal sealed class ServerTime(TimeProvider clock)
 
     public long Microseconds => (Now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    /// <summary>The server answered; null where it told no time.</summary>
+    /// <summary>Records the date of a response, or null if it had none.</summary>
     public void Hear(DateTimeOffset? date)
     {
         Volatile.Write(ref _askAt, clock.After(date is null ? Pause : Lasts));

@@ -1,15 +1,15 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// Those who wait, the first that is over in front: a heap whose members know their places, so that who is woken early
-/// leaves at once.
+/// A binary min-heap of waits, ordered by due time. Each entry stores its index, so that a wait that is signaled early
+/// is removed in logarithmic time, which <see cref="PriorityQueue{TElement, TPriority}"/> cannot do.
 /// </summary>
 internal sealed class SleeperHeap
 {
     private Wake[] _heap = new Wake[16];
     private int _count;
 
-    /// <summary>Whose wait is over first; null where nobody waits.</summary>
+    /// <summary>The wait that is due first, or null if there is none.</summary>
     public Wake? First => _count == 0 ? null : _heap[0];
 
     public int Count => _count;

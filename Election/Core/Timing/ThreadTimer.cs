@@ -1,10 +1,10 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// A timer with a thread of its own, which calls back on it. One of the system's wakes its thread three times for each second that
-/// it waits, and then the pool, which goes on looking after itself for a while.
+/// A timer that calls back on a dedicated thread. A system timer wakes its thread three times per second of waiting,
+/// and then the thread pool, which dominates the CPU time of an idle process.
 /// </summary>
-/// <param name="clock">By which it is due.</param>
+/// <param name="clock">The clock by which the timer is due.</param>
 /// <param name="callback">Must neither block nor throw.</param>
 internal sealed class ThreadTimer(TimeProvider clock, Action callback) : ITimer
 {
@@ -15,7 +15,7 @@ internal sealed class ThreadTimer(TimeProvider clock, Action callback) : ITimer
     private bool _hasBegun;
 
     /// <inheritdoc/>
-    /// <remarks>Once: there is no period.</remarks>
+    /// <remarks>The timer fires once; the period is ignored.</remarks>
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
         lock (_gate)

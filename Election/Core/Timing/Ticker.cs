@@ -3,22 +3,22 @@ using System.Runtime.CompilerServices;
 namespace AspireElection.Timing;
 
 /// <summary>
-/// All waits of one clock, on one timer. A timer for each, set anew after each slice, would be forty thousand a second
-/// for ten thousand elections at rest.
+/// Serves all waits on one clock with a single timer. With a timer per wait, ten thousand idle elections would restart
+/// forty thousand timers a second.
 /// </summary>
 /// <remarks>
-/// It looks at the clock when the first wait is over, and at least as often as the shortest slice of anybody says: the
-/// timer below stands still in a suspend, the clock does not. Such a look wakes one thread and nobody else. Who waits goes on
-/// in its own context, or on the pool; the end of trust does not depend on it (<see cref="DeadlineThread"/>).
+/// It reads the clock when the first wait is due, and at least once per the shortest check interval, because the timer
+/// stops during a suspend and the clock does not. Waiters resume on their context or on the thread pool. The end of a
+/// trust window does not depend on it; see <see cref="DeadlineThread"/>.
 /// </remarks>
 internal sealed class Ticker
 {
     private static readonly ConditionalWeakTable<TimeProvider, Ticker> OfClocks = [];
 
-    /// <summary>From so many waits on they need not be exact.</summary>
+    /// <summary>From this many waits on, they may end early in order to be batched.</summary>
     private const int Many = 100;
 
-    /// <summary>Thousands of requests at once would outlive a garbage collection, and double its cost.</summary>
+    /// <summary>Thousands of concurrent requests would survive a garbage collection and double its cost.</summary>
     private const int MostTogether = 128;
 
     private readonly TimeProvider _clock;
@@ -36,13 +36,13 @@ internal sealed class Ticker
     /// <summary>Guards all waits of the clock.</summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>Who wants to know when the wall clock is stepped: looked at with each look at the clock.</summary>
+    /// <summary>Detects jumps of the wall clock. It is checked on every tick.</summary>
     public ClockWatch Clocks { get; }
 
-    /// <summary>The one of a clock.</summary>
+    /// <summary>Returns the clock's ticker.</summary>
     public static Ticker Of(TimeProvider clock) => OfClocks.GetValue(clock, static c => new Ticker(c));
 
-    /// <summary>The same, which from now on looks at the clock at least once in a slice.</summary>
+    /// <summary>Returns the clock's ticker, which from now on reads the clock at least at this interval.</summary>
     public static Ticker Of(TimeProvider clock, TimeSpan slice)
     {
         var ticker = Of(clock);
@@ -58,18 +58,18 @@ internal sealed class Ticker
     /// <summary>Whether the clock has reached the timestamp.</summary>
     public bool HasCome(long timestamp) => _clock.GetTimestamp() >= timestamp;
 
-    /// <summary>Somebody begins to wait; under the gate.</summary>
+    /// <summary>Adds a wait. The caller holds <see cref="Gate"/>.</summary>
     public void Begin(Wake sleeper, long due)
     {
         sleeper.Due = due;
-        // A short wait, as the pause after a failure, keeps most of its length.
+        // A short wait, such as a retry delay, keeps at least three quarters of its length.
         sleeper.Earliest = due - Math.Min(sleeper.Slack, (due - _clock.GetTimestamp()) / 4);
         _line.Add(sleeper);
         if (due < _looksAt)
             LookAtFirst();
     }
 
-    /// <summary>Somebody waits no more; under the gate.</summary>
+    /// <summary>Removes a wait. The caller holds <see cref="Gate"/>.</summary>
     public void Leave(Wake sleeper) => _line.Remove(sleeper);
 
     private void Look()
@@ -79,7 +79,8 @@ internal sealed class Ticker
         {
             _looksAt = long.MaxValue;
             var (now, areMany) = (_clock.GetTimestamp(), _line.Count >= Many);
-            // Early only beside one whose time has come: a mere look at the clock must not shorten everybody's period.
+            // A wait ends early only together with one that is due. Otherwise each periodic tick would shorten all
+            // periods.
             while (_line.First is { } first && now >= (areMany && over?.Count < MostTogether ? first.Earliest : first.Due))
             {
                 _line.Remove(first);
@@ -114,7 +115,7 @@ internal sealed class Ticker
             ? new ThreadTimer(_clock, Look)
             : _clock.CreateTimer(static ticker => ((Ticker)ticker!).Look(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _timer.Change(sleep, Timeout.InfiniteTimeSpan);
-        // A clock that a test sets may have been moved on meanwhile, and its timers look at that no more.
+        // A fake clock may have been advanced in the meantime, and its timers would not notice that.
         if (HasCome(_line.First.Due))
             _timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
