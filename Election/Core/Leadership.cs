@@ -12,7 +12,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     private readonly TrustWindow _window;
     private readonly ElectionThreads _threads;
     private readonly TimeProvider _clock;
-    private readonly INode _node;
+    private readonly ILeadershipOwner _owner;
     private LateCancellation _resigning;
     private LateCancellation _lost;
     private Completion _told;
@@ -27,14 +27,14 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         TrustWindow window,
         TimeProvider clock,
         ElectionThreads threads,
-        INode node)
+        ILeadershipOwner owner)
     {
         Term = term;
         Since = since;
         _window = window;
         _clock = clock;
         _threads = threads;
-        _node = node;
+        _owner = owner;
     }
 
     /// <summary>Gets the term of this leadership.</summary>
@@ -97,7 +97,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         // A caller that did not get this instance from a campaign has no hold to release.
         if (Interlocked.Decrement(ref _holders) < 0)
             Interlocked.Increment(ref _holders);
-        return new ValueTask(_node.ResignAsync(this));
+        return new ValueTask(_owner.ResignAsync(this));
     }
 
     /// <summary>Whether a caller that got this instance from a campaign has not disposed it yet.</summary>
@@ -164,7 +164,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         Volatile.Write(ref _endedAt, ended.UtcTicks);
         try
         {
-            _node.Ended(this, reason, ended);
+            _owner.OnEnded(this, reason, ended);
         }
         finally
         {

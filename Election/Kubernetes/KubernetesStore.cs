@@ -23,7 +23,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// to 256 KiB, which is enough for about 500 members.
 /// </para>
 /// </remarks>
-public sealed class KubernetesStore : IElectionStore, IStoreClock
+public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
 {
     private readonly ConcurrentDictionary<string, Leases> _elections = new(StringComparer.Ordinal);
     private readonly Observations _observations;
@@ -76,7 +76,8 @@ public sealed class KubernetesStore : IElectionStore, IStoreClock
     /// <inheritdoc/>
     public string Kind => "kubernetes";
 
-    TimeProvider IStoreClock.Clock => _clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _clock };
 
     /// <inheritdoc/>
     public string Promise =>

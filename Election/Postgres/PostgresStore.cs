@@ -17,7 +17,7 @@ namespace AspireElection.Stores.Postgres;
 /// <c>election_ledger</c>, <c>election_ledger_fence</c>, <c>election_log</c>) are created in <see cref="Schema"/>.
 /// Elections in different schemas are independent.
 /// </remarks>
-public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
+public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabilities
 {
     private const int MostLockSessions = 64;
 
@@ -90,7 +90,8 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreClock
     /// <inheritdoc/>
     public string Kind => "postgres";
 
-    TimeProvider IStoreClock.Clock => _clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _clock, LeaseEndsWithProcess = true, DisconnectFailover = DisconnectFailover.OptOut };
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

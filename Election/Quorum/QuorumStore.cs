@@ -24,7 +24,7 @@ namespace AspireElection.Stores.Quorum;
 /// Leases are extended only by renewals, so a leader that stops renewing is replaced.
 /// </para>
 /// </remarks>
-public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreClock
+public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
 {
     private const int MostElections = 1000;
 
@@ -74,13 +74,12 @@ public sealed partial class QuorumStore : IElectionStore, IPeerStore, IStoreCloc
     /// <inheritdoc/>
     public string Kind => "quorum";
 
-    TimeProvider IStoreClock.Clock => _clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _clock, NeedsListener = _peers.Others.Count > 0, LedgerReadsNeedLeader = true };
 
     /// <inheritdoc/>
     public string Promise =>
         "one leader at a time, even if a minority of peers fails, unless a data folder is lost or rolled back; stale writes are always rejected";
-
-    bool IPeerStore.NeedsListener => _peers.Others.Count > 0;
 
     /// <summary>This peer's id.</summary>
     public string NodeId => _peers.Self;

@@ -5,17 +5,17 @@ using AspireElection.Timing;
 
 namespace AspireElection.Hosting;
 
-/// <summary>What a host adds to each term of a candidate: its history, the migrations and the jobs.</summary>
+/// <summary>Adds the work that a host runs in each term: the history, the migrations and the jobs.</summary>
 internal static class LeaderWork
 {
     /// <param name="candidate">A candidate that has not started.</param>
-    /// <param name="jobs">In the order in which they were added.</param>
+    /// <param name="jobs">The jobs, in the order in which they were added.</param>
     /// <param name="options">The candidate's options.</param>
     /// <param name="throttle">Limits concurrent bookkeeping requests across the host's elections.</param>
     /// <param name="clock">The clock by which jobs are due.</param>
     public static void AddTo(Candidate candidate, IReadOnlyList<ILeaderJob> jobs, ElectionOptions options, SemaphoreSlim throttle, TimeProvider clock)
     {
-        var (store, times, logger, migrator) = (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.Migrator);
+        var (store, times, logger, migrator) = (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.JobClient.Migrator);
         var runs = jobs.Select(job => new JobRun(job, store, candidate.Telemetry, clock, ElectionThreads.OfProcess, logger)).ToList();
         runs.ForEach(run => run.Settings.LogWarnings(candidate.Election));
         var recorder = new TransitionRecorder(store, times, BootClock.Instance, ElectionThreads.OfProcess, throttle, logger)
@@ -35,6 +35,6 @@ internal static class LeaderWork
             await migrator.Recorded.WaitAsync(held.Resigning);
             await leaderJobs.RunAsync(held);
         });
-        candidate.Jobs = leaderJobs;
+        candidate.JobClient.Jobs = leaderJobs;
     }
 }

@@ -85,7 +85,7 @@ internal sealed class Rehearsal(TimeProvider clock, ElectionThreads threads) : I
             await candidate.UntilLeadingAsync(stopping).WaitAsync(Limit, clock, stopping);
             await job.Ran.WaitAsync(Limit, clock, stopping);
             // Force a renewal before resigning, so that the leader loop runs both code paths.
-            ((INode)candidate).Doubt();
+            candidate.Context.Node.Doubt();
             await candidate.ResignAsync(CancellationToken.None).WaitAsync(Limit, clock, stopping);
             Terms++;
         }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection;
 
-/// <summary>What the parts of a candidate work with: one object, instead of six to nine references in each part.</summary>
+/// <summary>The dependencies and state that all parts of a candidate share.</summary>
 internal sealed class ElectionContext
 {
     public ElectionContext(
@@ -16,7 +16,7 @@ internal sealed class ElectionContext
         Random random,
         ILogger logger,
         ElectionTelemetry telemetry,
-        INode node)
+        LocalNode node)
     {
         Election = election;
         Store = store;
@@ -48,8 +48,7 @@ internal sealed class ElectionContext
 
     public ElectionTelemetry Telemetry { get; }
 
-    /// <summary>Who is told by its parts.</summary>
-    public INode Node { get; }
+    public LocalNode Node { get; }
 
     public StoreHealth Health { get; }
 }

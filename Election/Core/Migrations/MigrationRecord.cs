@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
@@ -58,7 +59,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         var main = JobRecord.From(entries, MigrationJob.JobName);
         var isListed = JobCatalog.From(entries)?.Jobs.ContainsKey(MigrationJob.JobName) == true;
         // A read makes quorum peers create a Raft group, so read only if the election is known to have migrations.
-        if (ledger is ILeaseStore { Kind: "quorum" } && (main.IsSkipped || !isListed))
+        if (StoreCapabilities.Of(ledger).LedgerReadsNeedLeader && (main.IsSkipped || !isListed))
             return main;
         try
         {
@@ -77,7 +78,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     /// </summary>
     private static async Task<IReadOnlyDictionary<string, string>?> TryReadOwnAsync(ILedger ledger, string migrationElection, CancellationToken cancellationToken)
     {
-        if (ledger is not ILeaseStore { Kind: "quorum" })
+        if (!StoreCapabilities.Of(ledger).LedgerReadsNeedLeader)
             return await ledger.ReadAsync(migrationElection, Key, cancellationToken);
         using var timeout = new CancellationTokenSource(QuorumTimeout, BootClock.Instance);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);

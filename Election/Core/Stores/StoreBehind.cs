@@ -11,10 +11,14 @@ namespace AspireElection.Stores;
 /// </summary>
 /// <param name="kind">The <see cref="ILeaseStore.Kind"/> of the inner store.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class StoreBehind(string kind) : IElectionStore
+public abstract class StoreBehind(string kind) : IElectionStore, IStoreCapabilities
 {
     /// <inheritdoc/>
     public string Kind => kind;
+
+    StoreCapabilities IStoreCapabilities.Capabilities => Capabilities;
+
+    internal virtual StoreCapabilities Capabilities => StoreCapabilities.Unknown;
 
     /// <inheritdoc/>
     public abstract string Promise { get; }

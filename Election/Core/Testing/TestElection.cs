@@ -29,7 +29,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// <inheritdoc/>
     public override string Promise => "the test chooses the leader";
 
-    internal TimeProvider JobClock => clock ?? BootClock.Instance;
+    internal override StoreCapabilities Capabilities { get; } = new() { JobClock = clock, LeaseEndsWithProcess = true };
 
     /// <summary>
     /// Makes a node the leader and waits until it leads. The previous leader, if any, loses its lease first.
@@ -74,7 +74,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         await using var fires = held.Lost.Register(lost.SetResult);
         Volatile.Write(ref _lost, held.Term);
         // Trigger an immediate renewal, which reports the lease as lost.
-        ((INode)node).Doubt();
+        node.Context.Node.Doubt();
         await lost.Task.WaitAsync(cancellationToken);
         await _store.ReleaseAsync(held.Term, cancellationToken);
     }
@@ -94,7 +94,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
-        if (node.FindJob(job) is not { } run)
+        if (node.JobClient.Find(job) is not { } run)
             throw new InvalidOperationException($"Node {node.Id.NodeId} has no job '{job}'.");
         var ended = new TaskCompletionSource<JobState>(TaskCreationOptions.RunContinuationsAsynchronously);
         // Ignore a scheduled run that is already in progress.

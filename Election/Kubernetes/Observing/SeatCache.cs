@@ -21,7 +21,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
     private readonly Lock _gate = new();
 
     /// <summary>Maps each listener to the error that ended its watch, if any.</summary>
-    private readonly Dictionary<Sleeper, StoreUnavailableException?> _listeners = [];
+    private readonly Dictionary<Wake, StoreUnavailableException?> _listeners = [];
 
     private CancellationTokenSource? _watching;
     private SeatView? _newest;
@@ -40,7 +40,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
     /// Signals the listener on every new version and when the server becomes unavailable. Does nothing if the listener
     /// is already registered.
     /// </summary>
-    public void Listen(Sleeper listener)
+    public void Listen(Wake listener)
     {
         lock (_gate)
         {
@@ -52,7 +52,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
         }
     }
 
-    public void StopListening(Sleeper listener)
+    public void StopListening(Wake listener)
     {
         CancellationTokenSource? last = null;
         lock (_gate)
@@ -74,7 +74,7 @@ internal sealed class SeatCache(LeaseApi api, string name)
     /// <exception cref="StoreUnavailableException">
     /// The server is unavailable, and this listener receives no more updates.
     /// </exception>
-    public SeatView? CurrentFor(Sleeper listener)
+    public SeatView? CurrentFor(Wake listener)
     {
         lock (_gate)
             return _listeners[listener] is { } failure ? throw failure : _isCurrent ? _newest : null;

@@ -22,7 +22,7 @@ internal sealed class FileSeatWatch(ISeatFolder folder, TermFiles terms, TimePro
 
     protected override async ValueTask<long> LookAsync(bool woken)
     {
-        _listening ??= folder.Listen(Set);
+        _listening ??= folder.Listen(Signal.Set);
         var last = await terms.LookAsync();
         // Do not publish a term whose file is still empty, because its creator may yet withdraw it.
         if (_told is null || (!last.SameAs(_told) && (last.Number == 0 || last.Record is not null)))

@@ -26,7 +26,7 @@ namespace AspireElection.Stores.Files;
 /// <param name="clock">
 /// The clock that measures leases. Its wall clock is used for fencing tokens and member timestamps.
 /// </param>
-public sealed class FileStore(string directory, TimeProvider clock) : IElectionStore, IStoreClock
+public sealed class FileStore(string directory, TimeProvider clock) : IElectionStore, IStoreCapabilities
 {
     private readonly StoreFolder _folder = new(directory, clock);
     private readonly ConcurrentDictionary<string, Files> _elections = new(StringComparer.Ordinal);
@@ -80,7 +80,8 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public string Kind => "file";
 
-    TimeProvider IStoreClock.Clock => clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = clock };
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

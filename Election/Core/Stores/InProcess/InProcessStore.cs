@@ -17,7 +17,7 @@ namespace AspireElection.Stores.InProcess;
 /// Called with the name of the election for each <see cref="Sighting"/> that is dropped because an observer is too
 /// slow. Must not block.
 /// </param>
-public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null) : IElectionStore, IStoreClock
+public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null) : IElectionStore, IStoreCapabilities
 {
     /// <summary>Initializes a new instance that uses the system's boot clock.</summary>
     public InProcessStore()
@@ -31,7 +31,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     /// <inheritdoc/>
     public string Kind => "memory";
 
-    TimeProvider IStoreClock.Clock => clock;
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = clock, LeaseEndsWithProcess = true };
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
