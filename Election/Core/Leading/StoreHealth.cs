@@ -26,7 +26,7 @@ internal sealed class StoreHealth(ElectionContext with)
         get
         {
             lock (this)
-                return _trouble ?? (IsSilent ? $"{Store} has not answered yet." : null);
+                return _trouble ?? (IsSilent ? $"{Store} has not responded yet." : null);
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class StoreHealth(ElectionContext with)
     private string Describe(Exception exception) => exception switch
     {
         StoreUnavailableException => exception.Message,
-        TimeoutException or OperationCanceledException => $"{Store} did not answer in time.",
+        TimeoutException or OperationCanceledException => $"{Store} did not respond in time.",
         _ => $"{Store}: {exception.GetType().Name}: {exception.Message.ReplaceLineEndings(" ")}",
     };
 }

@@ -7,7 +7,7 @@ namespace AspireElection;
 public sealed class Candidacy
 {
     private readonly Action? _renewNow;
-    private readonly ICandidacyListener? _node;
+    private readonly ICandidacyListener? _listener;
     private Sighting? _lastSeen;
     private Sighting[] _known = [];
     private long _highestToken;
@@ -38,9 +38,9 @@ public sealed class Candidacy
         _renewNow = renewNow;
     }
 
-    /// <summary>Used by <see cref="Candidate"/>. Passing the node avoids allocating a delegate per candidacy.</summary>
-    internal Candidacy(string election, CandidateId id, TimeSpan leaseDuration, int priority, string? address, ICandidacyListener node)
-        : this(election, id, leaseDuration, priority, address) => _node = node;
+    /// <summary>Used by <see cref="Candidate"/>. Passing a listener avoids allocating a delegate per candidacy.</summary>
+    internal Candidacy(string election, CandidateId id, TimeSpan leaseDuration, int priority, string? address, ICandidacyListener listener)
+        : this(election, id, leaseDuration, priority, address) => _listener = listener;
 
     /// <summary>Gets the name of the election.</summary>
     public string Election { get; }
@@ -170,7 +170,7 @@ public sealed class Candidacy
     public void RenewNow()
     {
         _renewNow?.Invoke();
-        _node?.Doubt();
+        _listener?.Doubt();
     }
 
     /// <summary>
@@ -179,18 +179,18 @@ public sealed class Candidacy
     /// </summary>
     internal void Disconnected(Term term)
     {
-        _node?.Disconnected(term);
+        _listener?.Disconnected(term);
         // If the grant is still in flight, there is no leadership to end yet, so it must be verified by a renewal.
         RenewNow();
     }
 
     /// <summary>Returns whether this candidate may immediately replace a leader whose connection has closed.</summary>
-    internal bool MayReplace(Leader leader) => _node?.MayReplace(leader) ?? true;
+    internal bool MayReplace(Leader leader) => _listener?.MayReplace(leader) ?? true;
 
     /// <summary>
     /// Reports that the leader's connection cannot be monitored, so a failover must wait for its lease to expire.
     /// </summary>
-    internal void CannotReplace(string trouble) => _node?.CannotReplace(trouble);
+    internal void CannotReplace(string trouble) => _listener?.CannotReplace(trouble);
 
     private static void Raise(ref long highest, long token)
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace AspireElection.Timing;
 
 /// <summary>
@@ -21,7 +23,7 @@ internal abstract class ElectionThreads
     public abstract void Cancel(CancellationTokenSource source);
 
     /// <summary>A loop awaits this first, so that it does not run on the thread that started it.</summary>
-    public abstract ValueTask OffTheCallerAsync();
+    public abstract ConfiguredTaskAwaitable OffTheCallerAsync();
 
     /// <summary>
     /// Wraps a task of another loop before it is awaited with a timeout. Such a wait resumes on the thread pool, so the
@@ -51,7 +53,7 @@ internal abstract class ElectionThreads
 
         public override void Cancel(CancellationTokenSource source) => _cancellations.Cancel(source);
 
-        public override async ValueTask OffTheCallerAsync() => await Task.Yield();
+        public override ConfiguredTaskAwaitable OffTheCallerAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
         public override Task Start(Func<Task> work) => Start(work, TaskCreationOptions.DenyChildAttach);
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 
@@ -93,7 +94,7 @@ public sealed class SnapshotTests
 
         public override void Cancel(CancellationTokenSource source) => threads.Cancel(source);
 
-        public override ValueTask OffTheCallerAsync() => threads.OffTheCallerAsync();
+        public override ConfiguredTaskAwaitable OffTheCallerAsync() => threads.OffTheCallerAsync();
 
         public override Task Start(Func<Task> work) => threads.Start(work);
     }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -102,7 +103,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     {
         public override void WatchDeadline(IDeadline deadline, TimeSpan slice) => _ = WatchAsync(deadline);
 
-        public override ValueTask OffTheCallerAsync() => default;
+        public override ConfiguredTaskAwaitable OffTheCallerAsync() => Task.CompletedTask.ConfigureAwait(true);
 
         public override void Cancel(CancellationTokenSource source) => world.Post(
             _ =>

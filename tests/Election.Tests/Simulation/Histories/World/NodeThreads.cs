@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AspireElection.Timing;
 
 namespace AspireElection.Tests.Simulation.Histories;
@@ -40,7 +41,7 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
         host.Post(static queue => CancelNext((Queue<CancellationTokenSource>)queue!), _cancelling);
     }
 
-    public override async ValueTask OffTheCallerAsync() => await Task.Yield();
+    public override ConfiguredTaskAwaitable OffTheCallerAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     public override async Task<T> Follow<T>(Task<T> task) => await task;
 
