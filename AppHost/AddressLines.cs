@@ -6,8 +6,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AspireElection.AppHost;
 
 /// <summary>
-/// Prints one line with the address of each project, and the links that let somebody in, once they run; opens the two
-/// dashboards where it is asked to.
+/// Prints the address of each project and the login links when the resources are running. With <c>--open</c>, it also
+/// opens the Aspire dashboard and the election page in a browser.
 /// </summary>
 internal sealed class AddressLines(ResourceNotificationService notifications, IConfiguration configuration, AdminAccess admin, bool open)
     : EarlyService
@@ -31,7 +31,8 @@ internal sealed class AddressLines(ResourceNotificationService notifications, IC
                     Console.WriteLine($"dashboard-admin: {address}/admin?token={Uri.EscapeDataString(admin.PageToken)}");
             }
 
-            // The election page as everybody sees it: who lists the processes of this machine could read the admin link there.
+            // Open the read-only election page, not the admin link: anyone who can list this machine's processes could
+            // read the token from the browser's command line.
             if (open && name is Aspire or Election && change.Snapshot.HealthStatus == HealthStatus.Healthy && !opened.ContainsKey(name))
                 opened[name] = Browser.OpenAsync(new Uri(address), stoppingToken);
         }

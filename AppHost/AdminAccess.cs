@@ -3,9 +3,10 @@ using System.Security.Cryptography;
 namespace AspireElection.AppHost;
 
 /// <summary>
-/// What opens the drills in this run: the token that the workers ask for, and that of the election page's admin link. Those
-/// of the AppHost's environment, else fresh ones. No record: the text of one would show them.
+/// The tokens that authorize failover tests in this run: the workers' admin token and the token in the election page's
+/// admin link. They come from the AppHost's environment, or are generated if unset.
 /// </summary>
+/// <remarks>This is not a record, because the generated <c>ToString</c> would print the tokens.</remarks>
 internal sealed class AdminAccess
 {
     public const string WorkersVariable = "ELECTION_ADMIN_TOKEN";

@@ -1,11 +1,16 @@
 namespace AspireElection.AppHost;
 
-/// <summary>Tells the election page where the Aspire dashboard is, for its links to the traces and logs of each node.</summary>
+/// <summary>
+/// Passes the Aspire dashboard's address to the election page, which links to each node's traces and logs.
+/// </summary>
 internal static class AspireLinks
 {
     private const string Variable = "ASPIRE_DASHBOARD_LINK";
 
-    /// <summary>Without the login token: who is logged in there follows the link, who is not is asked.</summary>
+    /// <summary>
+    /// Passes the address without the login token, so a visitor who is not logged in to the Aspire dashboard must log
+    /// in.
+    /// </summary>
     public static IResourceBuilder<ProjectResource> WithAspireLinks(this IResourceBuilder<ProjectResource> project)
     {
         var builder = project.ApplicationBuilder;

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Opens a page as a click on its link would; a machine without a browser is told of it in one line.</summary>
+/// <summary>Opens a URL in the default browser, and prints one line if no browser can be launched.</summary>
 internal static class Browser
 {
     public static async Task OpenAsync(Uri page, CancellationToken cancellation)
@@ -15,7 +15,7 @@ internal static class Browser
         }
         catch (Win32Exception problem)
         {
-            Console.WriteLine($"--open: {page.GetLeftPart(UriPartial.Path)} was not opened: {problem.Message}");
+            Console.WriteLine($"--open: could not open {page.GetLeftPart(UriPartial.Path)}: {problem.Message}");
         }
     }
 
@@ -23,7 +23,7 @@ internal static class Browser
         OperatingSystem.IsWindows() ? new ProcessStartInfo(page) { UseShellExecute = true }
         : new ProcessStartInfo(OperatingSystem.IsMacOS() ? "open" : "xdg-open", [page])
         {
-            // What it says is not ours, and would stand between the lines of the AppHost.
+            // Keep the launcher's output out of the AppHost's console.
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

@@ -2,29 +2,35 @@ using System.Xml.Linq;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Starts a project by the program that was built with this AppHost.</summary>
+/// <summary>Starts a project from the assembly that was built together with this AppHost.</summary>
 internal static class BuiltProgram
 {
-    /// <summary>The build of the AppHost, which builds the projects with it, writes this file beside the AppHost last.</summary>
+    /// <summary>
+    /// The file that the AppHost's build writes to its output folder last, after building the referenced projects.
+    /// </summary>
     private const string BuildStamp = "built";
 
     /// <summary>
-    /// Aspire starts each replica by <c>dotnet run</c>, which evaluates the project anew: four at once take seconds. That stays
-    /// the way where the program is missing or older than its source. An IDE and <c>dotnet watch</c> have their own.
+    /// Starts the project from its built assembly instead of with <c>dotnet run</c>, which evaluates the project again
+    /// for each replica and takes seconds for four concurrent processes.
     /// </summary>
+    /// <remarks>
+    /// Aspire still uses <c>dotnet run</c> if the assembly is missing or older than its sources. An IDE and <c>dotnet
+    /// watch</c> launch projects themselves.
+    /// </remarks>
     public static IResourceBuilder<ProjectResource> AsBuilt(this IResourceBuilder<ProjectResource> project)
     {
         var configuration = project.ApplicationBuilder.Configuration;
         if (configuration["DOTNET_WATCH"] is "1" or "true" || !string.IsNullOrEmpty(configuration["DEBUG_SESSION_PORT"])) return project;
 
-        // Each project has a folder among the outputs, and in it one for each configuration.
+        // The build output has one folder per project, with one subfolder per configuration.
         var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
         var outputs = own.Parent!.Parent!.FullName;
         var source = project.Resource.GetProjectMetadata().ProjectPath;
         var name = Path.GetFileNameWithoutExtension(source);
         var program = Path.Combine(outputs, name, own.Name, $"{name}.dll");
         var stamp = Path.Combine(outputs, "AppHost", own.Name, BuildStamp);
-#pragma warning disable ASPIREEXTENSION001 // Aspire may still change it; without arguments a project starts in the usual way.
+#pragma warning disable ASPIREEXTENSION001 // Experimental API. Without arguments, the project starts as usual.
         return project.WithLaunchToolArgs(
             start =>
             {
@@ -34,7 +40,10 @@ internal static class BuiltProgram
 #pragma warning restore ASPIREEXTENSION001
     }
 
-    /// <summary>Whether no file of the project, or of those that it refers to, is newer. False also where one is not found: a build will tell.</summary>
+    /// <summary>
+    /// Returns whether no file of the project or of its referenced projects is newer than <paramref name="time"/>.
+    /// Returns false if a project file is not found, which leaves it to the build to report the problem.
+    /// </summary>
     public static bool IsUnchanged(string project, DateTime time)
     {
         if (!File.Exists(project)) return false;

@@ -2,15 +2,18 @@ using AspireElection.AppHost.Servers;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Redis, PostgreSQL and etcd in containers, where an engine really runs them.</summary>
+/// <summary>Runs Redis, PostgreSQL and etcd in containers if a working container engine is available.</summary>
 internal static class ContainerServers
 {
     private const string EngineSetting = "DcpPublisher:ContainerRuntime";
 
-    /// <summary>Aspire's settings for the engine; it heeds the first that is there.</summary>
+    /// <summary>Aspire's settings that select the container engine, in order of precedence.</summary>
     private static readonly string[] s_engineSettings = [EngineSetting, "ASPIRE_CONTAINER_RUNTIME", "DOTNET_ASPIRE_CONTAINER_RUNTIME"];
 
-    /// <summary>Adds them where an engine runs them, and makes Aspire use that engine; else adds nothing and says why.</summary>
+    /// <summary>
+    /// Adds the servers as containers and configures Aspire to use the first engine that can run them. If no engine
+    /// can, adds nothing and returns the reason.
+    /// </summary>
     public static async Task<(IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Reason)> TryAddContainersAsync(
         this IDistributedApplicationBuilder builder, string store)
     {
@@ -27,18 +30,20 @@ internal static class ContainerServers
             if (await engine.TryAsync(trials, Console.Out) is not { } problem)
             {
                 builder.Configuration[EngineSetting] = engine.Name;
-                return (servers, $"{engine.Name} runs them");
+                return (servers, $"{engine.Name} is available");
             }
 
             if (engine.IsInstalled || chosen is not null) problems.Add(problem);
         }
 
-        // With a container among them Aspire would wait for an engine.
+        // Remove the containers again, or Aspire would wait for a container engine.
         foreach (var added in builder.Resources.Except(before).ToList()) builder.Resources.Remove(added);
         return (null, problems.Count == 0 ? "no container engine is installed" : string.Join("; ", problems));
     }
 
-    /// <summary>The image, and how its server tells its version: that of etcd has no program of its own.</summary>
+    /// <summary>
+    /// Returns the image and the arguments that print the server's version. The etcd image has no entry point.
+    /// </summary>
     private static string[] TrialOf(IResourceBuilder<IResourceWithConnectionString> server)
     {
         var image = server.Resource.TryGetContainerImageName(out var name) ? name : "";

@@ -1,17 +1,22 @@
 namespace AspireElection.AppHost;
 
-/// <summary>Where the election lives in this run, and the servers that the workers get with it.</summary>
+/// <summary>The store that this run uses, and the servers that are passed to the workers.</summary>
 /// <param name="Name">The store's name, as in the workers' <c>--store</c>.</param>
-/// <param name="Servers">Redis and PostgreSQL, and etcd where it elects; none with the file store.</param>
-/// <param name="Folder">The folder of the file store, else null.</param>
+/// <param name="Servers">
+/// Redis and PostgreSQL, plus etcd if it is the store. Empty for the file store and the quorum store.
+/// </param>
+/// <param name="Folder">The folder of the file store, or null for any other store.</param>
 internal sealed record ElectionStore(
     string Name, IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>> Servers, string? Folder)
 {
-    /// <summary>With the quorum store, which has no servers: the replicas themselves; else null.</summary>
+    /// <summary>The replicas that form the quorum store, or null for any other store.</summary>
     public QuorumPeers? Quorum { get; init; }
 }
 
-/// <summary>Adds the servers: containers where an engine runs them, else the machine's own, else none and the file store.</summary>
+/// <summary>
+/// Adds the servers as containers if an engine can run them, and otherwise as local processes. Falls back to the file
+/// store if neither works.
+/// </summary>
 internal static class ElectionStoreExtensions
 {
     public static async Task<ElectionStore> AddStoreAsync(this IDistributedApplicationBuilder builder, TopologyOptions options)
@@ -19,24 +24,24 @@ internal static class ElectionStoreExtensions
         if (options.Store == "file") return FileStore(builder);
         if (options.Store == "quorum") return new ElectionStore("quorum", [], Folder: null) { Quorum = QuorumPeers.Add(builder, options.Replicas) };
 
-        var reason = "of --servers local";
+        var reason = "--servers local was specified";
         if (options.Servers != "local")
         {
             (var containers, reason) = await builder.TryAddContainersAsync(options.Store);
             if (containers is not null)
             {
-                foreach (var server in containers) Console.WriteLine($"{server.Resource.Name}: a container, because {reason}");
+                foreach (var server in containers) Console.WriteLine($"{server.Resource.Name}: runs in a container, because {reason}");
                 return new ElectionStore(options.Store, containers, Folder: null);
             }
 
             if (options.Servers == "containers")
-                throw new DistributedApplicationException($"--servers containers: {reason}. Start or mend the engine, or leave out --servers");
+                throw new DistributedApplicationException($"--servers containers: {reason}. Start or fix the container engine, or omit --servers");
         }
 
         var (servers, missing) = builder.TryAddLocalServers(options.Store, reason);
         if (servers is not null) return new ElectionStore(options.Store, servers, Folder: null);
         if (options.Servers == "local") throw new DistributedApplicationException($"--servers local: {missing}");
-        Console.WriteLine($"{options.Store}: not started, because {reason}, and {missing}: the file store is used");
+        Console.WriteLine($"{options.Store}: not started, because {reason}, and {missing}; using the file store instead");
         return FileStore(builder);
     }
 

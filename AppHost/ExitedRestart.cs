@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Starts an exited replica again after five seconds. One that was stopped on purpose stays stopped.</summary>
+/// <summary>
+/// Restarts a replica five seconds after it exits. A replica that was stopped deliberately stays stopped.
+/// </summary>
 internal sealed partial class ExitedRestart(
     IResource resource,
     ResourceNotificationService notifications,
@@ -27,12 +29,13 @@ internal sealed partial class ExitedRestart(
             var changes = previous.Changes + 1;
             seen[change.ResourceId] = (state, changes);
 
-            // Only a replica that was alive is started again, so the states that follow one exit start it once.
+            // Restart only on a transition from running or starting, so that several terminal states after one exit
+            // cause one restart.
             if (KnownResourceStates.TerminalStates.Contains(state)
                 && (previous.State == KnownResourceStates.Running || previous.State == KnownResourceStates.Starting))
             {
                 restarts.RemoveAll(r => r.IsCompleted);
-                // Whoever starts it meanwhile, and perhaps stops it then, has the last word.
+                // Any state change during the delay, such as a manual start or stop, cancels the restart.
                 restarts.Add(RestartAsync(change.ResourceId, change.Snapshot.ExitCode, () => seen[change.ResourceId].Changes == changes, stoppingToken));
             }
         }
@@ -47,10 +50,10 @@ internal sealed partial class ExitedRestart(
         if (!result.Success) LogNotStarted(replica, result.Message);
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Replica} exited with code {ExitCode}; it is started again in {Seconds} s")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Replica} exited with code {ExitCode}; restarting it in {Seconds} s")]
     private partial void LogExited(string replica, int? exitCode, double seconds);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "{Replica} was not started again: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Failed to restart {Replica}: {Reason}")]
     private partial void LogNotStarted(string replica, string? reason);
 }
 

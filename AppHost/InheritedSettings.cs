@@ -4,18 +4,22 @@ using AspireElection.Workers.Settings;
 namespace AspireElection.AppHost;
 
 /// <summary>
-/// Settings that the workers and the election page take from the environment of the AppHost. A wrong one would end each of
-/// them, and Aspire would start the workers again every few seconds, for ever.
+/// Validates the settings that the workers and the election page inherit from the AppHost's environment. An invalid
+/// value would make each of them exit, and the workers would be restarted every few seconds indefinitely.
 /// </summary>
 internal static class InheritedSettings
 {
-    /// <summary>How they relate to each other is the workers' to say.</summary>
+    /// <summary>
+    /// The durations whose format is checked here. The workers validate how they relate to each other.
+    /// </summary>
     private static readonly string[] s_durations =
         ["LEASE_DURATION", "RENEW_PERIOD", "LEASE_MARGIN", "DRAIN_LIMIT", "RETRY_PERIOD", "NODE_TIMEOUT"];
 
     private static readonly string[] s_tokens = [AdminAccess.WorkersVariable, AdminAccess.PageVariable];
 
-    /// <summary>Refuses all that is wrong, a line each, in the words of those who take it.</summary>
+    /// <summary>
+    /// Throws an exception with one line per invalid setting, using the same messages as the workers.
+    /// </summary>
     public static void RefuseWrongSettings(this IDistributedApplicationBuilder builder)
     {
         // An empty variable counts as unset.

@@ -3,10 +3,10 @@ using System.Net.Sockets;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Waits until something listens at an address.</summary>
+/// <summary>Waits until an address accepts TCP connections.</summary>
 internal static class Listening
 {
-    /// <summary>Bounded: what waits for it matters more.</summary>
+    /// <summary>Returns without an error after 10 seconds, so that the caller proceeds either way.</summary>
     public static async Task WaitAsync(Uri address, CancellationToken cancellation)
     {
         for (var watch = Stopwatch.StartNew(); watch.Elapsed < TimeSpan.FromSeconds(10);)
@@ -19,7 +19,7 @@ internal static class Listening
             }
             catch (SocketException)
             {
-                await Task.Delay(50, cancellation); // not yet
+                await Task.Delay(50, cancellation); // Not listening yet.
             }
         }
     }

@@ -2,7 +2,7 @@ using AspireElection.AppHost.Servers;
 
 namespace AspireElection.AppHost;
 
-/// <summary>A server of this machine, run as a process of the topology in place of a container.</summary>
+/// <summary>A locally installed server that runs as a process in the topology instead of in a container.</summary>
 internal sealed class LocalServerResource(LocalServer server, ParameterResource password)
     : ExecutableResource(server.Kind, LocalServer.Command, LocalServer.WorkingFolder), IResourceWithConnectionString
 {

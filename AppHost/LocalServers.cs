@@ -4,23 +4,26 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Redis, PostgreSQL and etcd as processes, from the programs of this machine.</summary>
+/// <summary>Runs Redis, PostgreSQL and etcd as processes from locally installed executables.</summary>
 internal static class LocalServers
 {
-    /// <summary>Adds those that the machine has, if that of the store is among them; else adds nothing and says what is missing.</summary>
+    /// <summary>
+    /// Adds the servers that are installed, provided that the store's server is among them. Otherwise adds nothing and
+    /// returns what is missing.
+    /// </summary>
     public static (IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Missing) TryAddLocalServers(
         this IDistributedApplicationBuilder builder, string store, string reason)
     {
-        if (!OperatingSystem.IsLinux()) return (null, "only on Linux the machine's own servers can be used");
+        if (!OperatingSystem.IsLinux()) return (null, "local servers are supported only on Linux");
         List<(string Name, string Program, int Port, LocalServer? Found)> servers =
             [("redis", "redis-server", 6379, LocalServer.Redis(port: 0)), ("postgres", "postgres", 5432, LocalServer.Postgres(port: 0))];
         if (store == "etcd") servers.Add(("etcd", "etcd", 2379, LocalServer.Etcd(port: 0)));
         if (servers.Find(s => s.Name == store) is { Found: null, Program: var needed })
-            return (null, $"this machine has no {needed} (./run fetches it)");
-        if (!LocalServer.CanRun()) return (null, "this machine has no setpriv or flock that can run its own servers (package util-linux)");
+            return (null, $"this machine has no {needed} (./run downloads it)");
+        if (!LocalServer.CanRun()) return (null, "this machine has no working setpriv or flock (package util-linux), which local servers need");
 
         foreach (var (name, program, _, _) in servers.Where(s => s.Found is null))
-            Console.WriteLine($"{name}: not started, because this machine has no {program} (./run fetches it); jobs that need it are skipped");
+            Console.WriteLine($"{name}: not started, because this machine has no {program} (./run downloads it); jobs that need it are skipped");
         return ([.. servers.Where(s => s.Found is not null).Select(s => Add(builder, s.Found! with { Port = builder.FixedOrFreePort(s.Name, s.Port) }, reason))], "");
     }
 

@@ -1,11 +1,11 @@
 namespace AspireElection.AppHost;
 
-/// <summary>The AppHost ends when its processes have ended.</summary>
+/// <summary>Makes the AppHost wait for its child processes before it exits.</summary>
 internal static class OrderlyEnd
 {
     /// <summary>
-    /// Aspire leaves that to its control plane otherwise, and ends at once: workers would still resign in a folder that is
-    /// being removed, and hold the ports that the next start wants.
+    /// By default, Aspire leaves the cleanup to its control plane and exits immediately. Workers would then still be
+    /// resigning in a folder that is being deleted, and would hold ports that the next run needs.
     /// </summary>
     public static void EndAfterProcesses(this IDistributedApplicationBuilder builder) =>
         builder.Configuration["DcpPublisher:WaitForResourceCleanup"] ??= "true";

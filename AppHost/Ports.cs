@@ -2,7 +2,7 @@ using AspireElection.AppHost.Servers;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Fixed ports are tried first, then free ones, said in one line.</summary>
+/// <summary>Chooses ports: the fixed port if it is available, and otherwise a free one, which is printed.</summary>
 internal static class Ports
 {
     private static readonly string[] s_dashboardAddresses =
@@ -10,16 +10,19 @@ internal static class Ports
         "ASPNETCORE_URLS", "ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL", "ASPIRE_RESOURCE_SERVICE_ENDPOINT_URL",
     ];
 
-    /// <summary>The port of a resource; tests, which run side by side, get a free one at once.</summary>
+    /// <summary>Returns the port for a resource. Tests run in parallel, so they always get a free port.</summary>
     public static int FixedOrFreePort(this IDistributedApplicationBuilder builder, string resource, int preferred)
     {
         if (IsRandom(builder)) return LoopbackPort.Free();
         var port = PortClaim.TryTake(preferred, ServerCache.Folder) ? LoopbackPort.PreferredOrFree(preferred) : LoopbackPort.Free();
-        if (port != preferred) Console.WriteLine($"Port {preferred} for {resource} is taken: {port} is used");
+        if (port != preferred) Console.WriteLine($"Port {preferred} for {resource} is in use; using {port} instead");
         return port;
     }
 
-    /// <summary>Aspire takes the dashboard's addresses from the launch profile and ends where there is none or a port is taken.</summary>
+    /// <summary>
+    /// Gives the Aspire dashboard usable addresses. Aspire reads them from the launch profile, and exits if one is
+    /// missing or its port is in use.
+    /// </summary>
     public static void UseFreeDashboardPorts(this IDistributedApplicationBuilder builder)
     {
         if (IsRandom(builder)) return;
@@ -39,7 +42,7 @@ internal static class Ports
         }
     }
 
-    /// <summary>Tests run without one.</summary>
+    /// <summary>Returns whether the Aspire dashboard runs. It does not under Aspire's testing builder.</summary>
     public static bool HasDashboard(this IDistributedApplicationBuilder builder) => !IsRandom(builder);
 
     private static bool IsRandom(IDistributedApplicationBuilder builder) =>

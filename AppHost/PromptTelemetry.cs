@@ -1,13 +1,14 @@
 namespace AspireElection.AppHost;
 
-/// <summary>Telemetry that does not hold up the end of a process.</summary>
+/// <summary>Prevents telemetry export from delaying the exit of a process.</summary>
 internal static class PromptTelemetry
 {
-    /// <summary>
-    /// Without retries. Aspire lets it retry in memory: with a dead endpoint a process then takes 15 s to exit and is
-    /// killed, and the orderly resign of a worker must not wait for that. Nothing is lost while the dashboard starts: the control
-    /// plane listens in its place, and holds what is sent until the dashboard takes it.
-    /// </summary>
+    /// <summary>Disables the in-memory export retries that Aspire enables.</summary>
+    /// <remarks>
+    /// If the endpoint is down, retries delay the exit by 15 s and the process is killed; a worker's graceful
+    /// resignation must not wait for that. No telemetry is lost while the Aspire dashboard starts, because the control
+    /// plane listens on its behalf and holds the requests until it is ready.
+    /// </remarks>
     public static IResourceBuilder<ProjectResource> WithPromptTelemetry(this IResourceBuilder<ProjectResource> project) =>
         project.WithEnvironment(context => context.EnvironmentVariables.Remove("OTEL_DOTNET_EXPERIMENTAL_OTLP_RETRY"));
 }

@@ -7,10 +7,13 @@ using Npgsql;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Whether a server of this machine answers a question; an open port alone comes too early.</summary>
+/// <summary>Checks that a local server responds to a request. Its port opens before it is ready.</summary>
 internal sealed class ServerHealthCheck(LocalServer server) : IHealthCheck
 {
-    /// <summary>Aspire asks again only after a second or more, while the workers wait: better to ask here until it answers.</summary>
+    /// <summary>
+    /// How long one check retries. Aspire repeats a failed check only after a second or more, which would delay the
+    /// workers.
+    /// </summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
 
@@ -45,10 +48,10 @@ internal sealed class ServerHealthCheck(LocalServer server) : IHealthCheck
         }
     }
 
-    /// <summary>It answers 503 as long as it has no leader.</summary>
+    /// <summary>Queries etcd's health endpoint, which returns 503 until etcd has a leader.</summary>
     private async Task AskEtcdAsync(CancellationToken cancellationToken)
     {
-        // A proxy of the environment knows nothing of this machine's loopback.
+        // A proxy from the environment cannot reach this machine's loopback address.
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         await client.GetStringAsync(new Uri($"{server.ConnectionString}/health"), cancellationToken);
     }
@@ -67,6 +70,6 @@ internal sealed class ServerHealthCheck(LocalServer server) : IHealthCheck
         await stream.WriteAsync(Encoding.ASCII.GetBytes($"AUTH {server.Password}\r\nPING\r\n"), cancellationToken);
         using var reader = new StreamReader(stream, Encoding.ASCII);
         var answers = (await reader.ReadLineAsync(cancellationToken), await reader.ReadLineAsync(cancellationToken));
-        if (answers != ("+OK", "+PONG")) throw new IOException($"Redis answered {answers}");
+        if (answers != ("+OK", "+PONG")) throw new IOException($"Unexpected response from Redis: {answers}");
     }
 }

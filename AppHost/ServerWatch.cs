@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Tells in one line which server keeps the workers waiting, once that is long, or once the server has ended.</summary>
+/// <summary>Prints one line if a server that the workers wait for exits or is not healthy within 60 seconds.</summary>
 internal sealed class ServerWatch(IResource server, ResourceNotificationService notifications) : EarlyService
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
@@ -26,12 +26,12 @@ internal sealed class ServerWatch(IResource server, ResourceNotificationService 
         }
         catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
         {
-            // It has had its time.
+            // The timeout elapsed, which is reported below.
         }
 
         var reason = seen?.HealthReports.FirstOrDefault(r => r.Status != HealthStatus.Healthy)?.Description?.ReplaceLineEndings(" ");
         var state = string.Join(", ", new[] { seen?.State?.Text ?? "not started", reason }.Where(text => !string.IsNullOrEmpty(text)));
-        Console.WriteLine($"{server.Name}: not healthy, and the workers wait for it ({state}); its console log is in the Aspire dashboard. To go on without it: --store file");
+        Console.WriteLine($"{server.Name}: not healthy, and the workers are waiting for it ({state}); its console log is in the Aspire dashboard. To run without it, use --store file");
     }
 }
 
@@ -41,7 +41,7 @@ internal static class ServerWatchExtensions
     {
         foreach (var server in store.Servers)
         {
-            // Not AddHostedService, which takes a second one of the same type for the first.
+            // AddHostedService would ignore a second service of the same type.
             builder.Services.AddSingleton<Microsoft.Extensions.Hosting.IHostedService>(services =>
                 ActivatorUtilities.CreateInstance<ServerWatch>(services, server.Resource));
         }

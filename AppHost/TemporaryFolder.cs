@@ -3,10 +3,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.AppHost;
 
-/// <summary>A folder that lives as long as the application.</summary>
+/// <summary>A folder that exists for the lifetime of the application.</summary>
 internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
 {
-    /// <summary>Adds one of this AppHost's own: the nodes of two topologies must not elect one leader among all of them.</summary>
+    /// <summary>Adds a folder that is unique to this AppHost, so that two topologies never share an election.</summary>
     public static string Add(IDistributedApplicationBuilder builder, string purpose)
     {
         var folder = Path.Combine(Path.GetTempPath(), $"aspire-election-{purpose}-{Environment.ProcessId}-{Path.GetRandomFileName()}");
@@ -22,8 +22,9 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    // Not in StopAsync: the workers still release their leases then. All have ended when this is disposed of (OrderlyEnd),
-    // which AppHost.cs does: running the application disposes of nothing.
+    // StopAsync would be too early, because the workers are still releasing their leases. They have all exited by the
+    // time of disposal (see GracefulShutdown). AppHost.cs disposes the application explicitly, because running it does
+    // not.
     public void Dispose()
     {
         try
@@ -32,7 +33,8 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // A worker that outlives the application for a moment may still write into it; the system clears its temporary folder.
+            // A worker that briefly outlives the application may still write here. The system cleans up its temporary
+            // folder eventually.
         }
     }
 }

@@ -3,30 +3,33 @@ using System.Globalization;
 
 namespace AspireElection.AppHost;
 
-/// <summary>The AppHost's own flags. All others belong to Aspire, its CLI or its testing builder, and are left alone.</summary>
+/// <summary>The AppHost's flags. All other flags are passed on to Aspire, its CLI or its testing builder.</summary>
 internal sealed record TopologyOptions(string Store, int Replicas, string Servers)
 {
     public const string Help = """
-        dotnet run --project AppHost -- [--store redis|postgres|etcd|file|quorum] [--replicas N] [--servers auto|containers|local] [--open]
-          --store      where the workers elect their leader (default: redis)
-          --replicas   how many workers, 1 to 100 (default: 3)
-          --servers    where Redis, PostgreSQL and etcd run (default: auto, containers where an engine runs them, else this machine's own)
-          --open       opens both dashboards in the browser (xdg-open, open, or the system's own way)
+        dotnet run --project AppHost -- [--store redis|postgres|etcd|file|quorum] [--replicas N]
+                                        [--servers auto|containers|local] [--open]
+          --store      the store that the workers use to elect a leader (default: redis)
+          --replicas   the number of workers, 1 to 100 (default: 3)
+          --servers    where Redis, PostgreSQL and etcd run (default: auto, which uses containers if a container
+                       engine works, and otherwise locally installed servers)
+          --open       open the election page and the Aspire dashboard in the default browser
         Other flags are passed on to Aspire.
         """;
 
     private const string OpenFlag = "--open";
     private const int MostReplicas = 100;
 
-    /// <summary>Whether both dashboards are to be opened.</summary>
+    /// <summary>Whether to open the election page and the Aspire dashboard in a browser.</summary>
     public bool Open { get; private init; }
 
     /// <summary>
-    /// What Aspire is told. Not the flag without a value: Aspire reads all flags as settings, and would take the next one for it.
+    /// The arguments for Aspire. They exclude <c>--open</c>, because Aspire reads every flag as a setting and would use
+    /// the next argument as its value.
     /// </summary>
     public string[] PassedOn { get; private init; } = [];
 
-    /// <summary>Reads the flags; writes one line for each wrong value and answers false if there is one.</summary>
+    /// <summary>Parses the flags. If any value is invalid, writes one line per error and returns false.</summary>
     public static bool TryParse(IReadOnlyList<string> args, TextWriter errors, [NotNullWhen(true)] out TopologyOptions? options)
     {
         var wrong = new List<string>();
@@ -35,23 +38,23 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
         var servers = Read("--servers", "auto", "auto, containers or local");
         if (store is not (null or "redis" or "postgres" or "etcd" or "file" or "quorum"))
         {
-            wrong.Add($"--store {store}: allowed are redis, postgres, etcd, file or quorum");
+            wrong.Add($"--store {store}: invalid value; allowed: redis, postgres, etcd, file or quorum");
         }
 
         var count = 0;
         if (replicas is not null
             && !(int.TryParse(replicas, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= MostReplicas))
         {
-            wrong.Add($"--replicas {replicas}: allowed is a number from 1 to {MostReplicas}");
+            wrong.Add($"--replicas {replicas}: invalid value; allowed: a number from 1 to {MostReplicas}");
         }
 
         if (servers is not (null or "auto" or "containers" or "local"))
         {
-            wrong.Add($"--servers {servers}: allowed are auto, containers or local");
+            wrong.Add($"--servers {servers}: invalid value; allowed: auto, containers or local");
         }
 
         string[] passedOn = [.. args.Where(a => a != OpenFlag)];
-        wrong.AddRange(Unreadable(passedOn).Select(a => $"{a}: Aspire reads no value of a flag with one dash; allowed: -{a}"));
+        wrong.AddRange(Unreadable(passedOn).Select(a => $"{a}: a flag with a value needs two dashes; use -{a}"));
         wrong.ForEach(errors.WriteLine);
         options = wrong.Count == 0 ? new TopologyOptions(store!, count, servers!)
         {
@@ -76,13 +79,14 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
             }
 
             if (value.Length > 0) return value;
-            wrong.Add($"{flag}: has no value; allowed: {allowed}");
+            wrong.Add($"{flag}: missing value; allowed: {allowed}");
             return null;
         }
     }
 
     /// <summary>
-    /// What .NET's reader of command lines ends with an exception for: <c>-x=1</c>, unless it is the value of a flag before it.
+    /// Finds the arguments that make .NET's command-line configuration provider throw: those of the form <c>-x=1</c>
+    /// that are not the value of a preceding flag.
     /// </summary>
     private static IEnumerable<string> Unreadable(string[] args)
     {

@@ -1,15 +1,19 @@
 namespace AspireElection.AppHost.Publishing;
 
-/// <summary>What each container is told of the place where the election lives, and the one server or volume that it needs there.</summary>
+/// <summary>
+/// Adds the server or volume that the store needs in a deployment, and configures the containers to use it.
+/// </summary>
 internal static class PublishedStore
 {
     /// <summary>
-    /// The home of the images' user, who is not root. An engine gives a new volume the owner of the folder on which it is mounted;
-    /// elsewhere that is root, and nobody could write.
+    /// The home folder of the images' non-root user. A new volume gets the owner of the folder that it is mounted on.
+    /// Anywhere else that would be root, and the user could not write to it.
     /// </summary>
     private const string Home = "/home/app";
 
-    /// <summary>Adds the server, where the store has one, and answers how a container is told of the store.</summary>
+    /// <summary>
+    /// Adds the store's server, if it has one, and returns an action that configures a container for the store.
+    /// </summary>
     public static Action<IResourceBuilder<ContainerResource>> AddPublishedStore(
         this IDistributedApplicationBuilder builder, string store, IReadOnlyList<IResourceBuilder<ContainerResource>> workers) => store switch
         {
@@ -18,20 +22,27 @@ internal static class PublishedStore
             "etcd" => At(builder.AddEtcdContainer().WithDataVolume()),
             "file" => container => container.WithVolume("election", Home).WithEnvironment("LOCK_DIR", Home),
             "quorum" => AmongThemselves(builder, workers),
-            _ => throw new InvalidOperationException($"There is no store '{store}'."),
+            _ => throw new InvalidOperationException($"Unknown store '{store}'."),
         };
 
-    /// <summary>The variable alone: a reference would bring the server's host, port and password a second time.</summary>
+    /// <summary>
+    /// Passes only the connection string. A reference would also pass the host, port and password separately.
+    /// </summary>
     private static Action<IResourceBuilder<ContainerResource>> At<T>(IResourceBuilder<T> server)
         where T : IResourceWithConnectionString =>
         container => container.WithEnvironment($"ConnectionStrings__{server.Resource.Name}", server.Resource.ConnectionStringExpression);
 
-    /// <summary>A leadership that Redis forgot in a restart would be given away a second time.</summary>
+    /// <summary>
+    /// Syncs every write to disk. If Redis lost a lease in a restart, it would grant it a second time.
+    /// </summary>
     private static IResourceBuilder<RedisResource> WithEveryWriteKept(this IResourceBuilder<RedisResource> redis) => redis
-        // Aspire starts the server by a shell: the command is its last argument.
+        // Aspire starts the server through a shell, and the last argument is the command.
         .WithArgs(context => context.Args[^1] = $"{context.Args[^1]} --appendonly yes --appendfsync always");
 
-    /// <summary>As Aspire has it for the other two; and clients are told the address at which they find it, not the container's loopback.</summary>
+    /// <summary>
+    /// Adds a data volume, as Aspire does for Redis and PostgreSQL, and advertises the endpoint's address to clients
+    /// instead of the container's loopback address.
+    /// </summary>
     private static IResourceBuilder<EtcdContainer> WithDataVolume(this IResourceBuilder<EtcdContainer> etcd) => etcd
         .WithVolume("etcd-data", "/etcd-data")
         .WithArgs(context =>
@@ -41,7 +52,10 @@ internal static class PublishedStore
             context.Args.Add("/etcd-data");
         });
 
-    /// <summary>The workers are the store: each keeps its votes in a volume of its own, and all know each other and one key.</summary>
+    /// <summary>
+    /// Makes the workers the store. Each persists its votes in a separate volume, and all get the peer list and the
+    /// cluster key.
+    /// </summary>
     private static Action<IResourceBuilder<ContainerResource>> AmongThemselves(
         IDistributedApplicationBuilder builder, IReadOnlyList<IResourceBuilder<ContainerResource>> workers)
     {
@@ -52,7 +66,8 @@ internal static class PublishedStore
             var name = worker.Resource.Name;
             var http = worker.GetEndpoint(PublishedTopology.Http);
             if (worker != workers[0]) peers.AppendLiteral(",");
-            // The port of the container: a peer listens on the one that the list names, not on that of a proxy before it.
+            // Use the container's port, not a proxy's, because a peer listens on the port that the list specifies for
+            // it.
             peers.Append($"{name}=http://{http.Property(EndpointProperty.Host)}:{http.Property(EndpointProperty.TargetPort)}");
             worker.WithVolume($"{name}-data", Home).WithEnvironment("DATA_DIR", Home);
         }

@@ -4,26 +4,26 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.AppHost.Publishing;
 
 /// <summary>
-/// The topology as a deployment has it: the server of the store, the replicas as containers with names, and the election page.
-/// Nothing in it is of the machine that describes it, and each container is told only what it needs.
+/// The topology for deployment: the store's server, one named container per replica, and the election page. Nothing in
+/// it depends on the publishing machine, and each container gets only the settings that it needs.
 /// </summary>
 internal static class PublishedTopology
 {
-    /// <summary>Where the official .NET images listen.</summary>
+    /// <summary>The port on which the official .NET images listen.</summary>
     private const int HttpPort = 8080;
 
     public const string Http = "http";
 
-    /// <summary>Writes it where the command line says.</summary>
+    /// <summary>Writes the topology to the output path that the command line specifies.</summary>
     /// <returns>The exit code.</returns>
     public static async Task<int> PublishAsync(this IDistributedApplicationBuilder builder, TopologyOptions options)
     {
         if (builder.Configuration["Publishing:Publisher"] == "manifest" && string.IsNullOrEmpty(builder.Configuration["Pipeline:OutputPath"]))
-            throw new DistributedApplicationException("--output-path is not given; allowed: the file to write, such as manifest.json");
+            throw new DistributedApplicationException("--output-path is required; specify the file to write, such as manifest.json");
         builder.AddPublishedTopology(options);
         await using var app = builder.Build();
         await app.RunAsync();
-        // Aspire logs why it failed, and ends as if it had not.
+        // Aspire logs a publishing failure but then exits normally.
         return app.Services.GetServices<IHostedService>().OfType<BackgroundService>().Any(s => s.ExecuteTask is { IsFaulted: true }) ? 1 : 0;
     }
 

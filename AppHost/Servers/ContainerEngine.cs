@@ -3,35 +3,39 @@ using System.Diagnostics;
 
 namespace AspireElection.AppHost.Servers;
 
-/// <summary>A container engine, tried out: one may answer, and still be unable to fetch an image or to start a container.</summary>
-/// <param name="Name">Its command: <c>docker</c> or <c>podman</c>.</param>
+/// <summary>
+/// Probes a container engine, which can respond to commands and still fail to pull an image or start a container.
+/// </summary>
+/// <param name="Name">The engine's command: <c>docker</c> or <c>podman</c>.</param>
 internal sealed record ContainerEngine(string Name)
 {
     private const int LongestError = 200;
 
-    /// <summary>How long it may take to answer a question. An engine that sleeps to save power has to wake up.</summary>
+    /// <summary>The timeout for a simple command. It allows for an engine that must resume from power saving.</summary>
     public TimeSpan AnswerLimit { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long an image may take: 150 MB over 2 Mbit/s.</summary>
+    /// <summary>The timeout for pulling an image. It allows for 150 MB at 2 Mbit/s.</summary>
     public TimeSpan FetchLimit { get; init; } = TimeSpan.FromMinutes(15);
 
-    /// <summary>How long a container may take that only tells its version.</summary>
+    /// <summary>The timeout for a container that only prints its version.</summary>
     public TimeSpan RunLimit { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Whether its command is in PATH.</summary>
+    /// <summary>Whether the engine's command is in PATH. True until a probe fails to start it.</summary>
     public bool IsInstalled { get; private set; } = true;
 
-    /// <summary>Fetches the images that are missing, says so, and runs each of them once.</summary>
-    /// <param name="trials">For each an image, and what to run in it that ends by itself, such as <c>--version</c>.</param>
-    /// <param name="output">Where to say what takes long.</param>
-    /// <returns>In one line what went wrong, in the words of the engine; null where it runs containers.</returns>
+    /// <summary>Pulls the missing images and runs each image once.</summary>
+    /// <param name="trials">
+    /// For each probe, an image followed by arguments that make it exit, such as <c>--version</c>.
+    /// </param>
+    /// <param name="output">Receives a progress line before each pull.</param>
+    /// <returns>A one-line error that quotes the engine, or null if the engine can run containers.</returns>
     public async Task<string?> TryAsync(IReadOnlyList<string[]> trials, TextWriter output)
     {
         if (await ProblemOfAsync(AnswerLimit, "info") is { } silence) return silence;
         foreach (var image in trials.Select(t => t[0]))
         {
             if (await ProblemOfAsync(AnswerLimit, "image", "inspect", image) is null) continue;
-            await output.WriteLineAsync($"{Name} fetches {image}, which takes minutes on a slow line");
+            await output.WriteLineAsync($"{Name} is pulling {image}, which can take minutes on a slow connection");
             if (await ProblemOfAsync(FetchLimit, "pull", image) is { } missing) return missing;
         }
 
@@ -46,9 +50,9 @@ internal sealed record ContainerEngine(string Name)
     private async Task<string?> RunAsync(string[] trial)
     {
         var name = $"aspire-election-trial-{Guid.NewGuid():N}";
-        // With a published port, because the servers need one, and some engines fail at that alone.
+        // Publish a port, because the servers need one and some engines fail only at that step.
         var problem = await ProblemOfAsync(RunLimit, ["run", "--rm", "--name", name, "--publish", "127.0.0.1::1", .. trial]);
-        // One that was created and never started is not removed by the engine.
+        // The engine does not remove a container that was created but never started.
         if (problem is not null) await ProblemOfAsync(AnswerLimit, "rm", "--force", name);
         return problem;
     }
@@ -61,7 +65,7 @@ internal sealed record ContainerEngine(string Name)
             using var process = Process.Start(new ProcessStartInfo(Name, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             try
             {
-                // A full pipe would stop the client before it exits.
+                // A full pipe would block the client and prevent it from exiting.
                 var output = process.StandardOutput.ReadToEndAsync(bound.Token);
                 var errors = process.StandardError.ReadToEndAsync(bound.Token);
                 await Task.WhenAll(output, errors, process.WaitForExitAsync(bound.Token)).WaitAsync(bound.Token);
@@ -70,7 +74,7 @@ internal sealed record ContainerEngine(string Name)
             catch (OperationCanceledException)
             {
                 process.Kill(entireProcessTree: true);
-                return $"{Name} {arguments[0]} took longer than {limit.TotalSeconds:0} s";
+                return $"{Name} {arguments[0]} timed out after {limit.TotalSeconds:0} s";
             }
         }
         catch (Win32Exception)
@@ -80,7 +84,9 @@ internal sealed record ContainerEngine(string Name)
         }
     }
 
-    /// <summary>The line that tells the error: warnings stand before it, advice behind it.</summary>
+    /// <summary>
+    /// Extracts the line that states the error, skipping the warnings before it and the advice after it.
+    /// </summary>
     private static string Shorten(string errors, int exitCode)
     {
         var lines = errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

@@ -5,10 +5,12 @@ using System.Security.Cryptography;
 
 namespace AspireElection.AppHost.Servers;
 
-/// <summary>How to run a server of this machine as a process: for an executable resource, or for a test.</summary>
+/// <summary>
+/// Describes how to run a locally installed server as a process, for an executable resource or a test.
+/// </summary>
 /// <remarks>
-/// The process is <c>serve.sh</c>. On SIGTERM it lets the clients leave for <see cref="Grace"/>, stops the server and
-/// removes <see cref="Folder"/>; it does the same when the owner is gone.
+/// The process is <c>serve.sh</c>. On SIGTERM, or when the owner process exits, it waits up to
+/// <see cref="Grace"/> for clients to disconnect, stops the server and deletes <see cref="Folder"/>.
 /// </remarks>
 internal sealed record LocalServer
 {
@@ -17,50 +19,59 @@ internal sealed record LocalServer
 
     public required ServerExecutable Executable { get; init; }
 
-    /// <summary>Made by the start and removed by the stop.</summary>
+    /// <summary>The server's folder, which is created on start and deleted on stop.</summary>
     public required string Folder { get; init; }
 
     public required int Port { get; init; }
 
-    /// <summary>Letters and digits only: Redis reads it from a file of words.</summary>
+    /// <summary>
+    /// The password. It must consist of letters and digits, because it is written unquoted to redis.conf.
+    /// </summary>
     public string Password { get; init; } = NewPassword();
 
-    /// <summary>A database to create in a new data folder; Redis has none.</summary>
+    /// <summary>A PostgreSQL database to create in a new data folder.</summary>
     public string? Database { get; init; }
 
-    /// <summary>Data survive a stop and a kill; the folder stays until whoever asked for this removes it.</summary>
+    /// <summary>Whether the data survives a stop or a kill. If true, the caller must delete the folder.</summary>
     public bool Keep { get; init; }
 
-    /// <summary>How many clients a PostgreSQL lets in at one time.</summary>
+    /// <summary>PostgreSQL's maximum number of concurrent connections.</summary>
     public int Connections { get; init; } = 300;
 
-    /// <summary>Peer ports of all members of an etcd's cluster, its own first; none: it is alone.</summary>
+    /// <summary>
+    /// The peer ports of all etcd cluster members, starting with this one. Empty for a single member.
+    /// </summary>
     public IReadOnlyList<int> Cluster { get; init; } = [];
 
-    /// <summary>An etcd's election timeout; its least lease is 1.5 times that, in whole seconds.</summary>
+    /// <summary>
+    /// etcd's election timeout. Its minimum lease duration is 1.5 times this value, in whole seconds.
+    /// </summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Further flags of an etcd, separated by spaces.</summary>
+    /// <summary>Additional flags for Redis or etcd, separated by spaces.</summary>
     public string Flags { get; init; } = "";
 
-    /// <summary>How long a stop waits for the clients to leave; whole seconds.</summary>
+    /// <summary>How long a stop waits for clients to disconnect, rounded up to whole seconds.</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The server ends when this process is gone.</summary>
+    /// <summary>The ID of the owner process. The server stops when that process exits.</summary>
     public int OwnerProcessId { get; init; } = Environment.ProcessId;
 
-    /// <summary>Null where the machine has no <c>redis-server</c>.</summary>
+    /// <summary>Describes a Redis server, or returns null if <c>redis-server</c> is not installed.</summary>
     public static LocalServer? Redis(int port) => Find("redis", "redis-server", port);
 
-    /// <summary>Null where the machine has no <c>postgres</c>.</summary>
+    /// <summary>Describes a PostgreSQL server, or returns null if <c>postgres</c> is not installed.</summary>
     public static LocalServer? Postgres(int port, string? database = null) => Find("postgres", "postgres", port) is { } found
         ? found with { Database = database }
         : null;
 
-    /// <summary>Null where the machine has no <c>etcd</c>.</summary>
+    /// <summary>Describes an etcd server, or returns null if <c>etcd</c> is not installed.</summary>
     public static LocalServer? Etcd(int port) => Find("etcd", "etcd", port);
 
-    /// <summary>Whether the system has what <c>serve.sh</c> needs beyond a plain shell. A small system has less of it, or none.</summary>
+    /// <summary>
+    /// Returns whether <c>setpriv</c> and <c>flock</c> work as <c>serve.sh</c> requires. Minimal systems have reduced
+    /// versions or none.
+    /// </summary>
     public static bool CanRun()
     {
         try
@@ -72,13 +83,13 @@ internal sealed record LocalServer
         }
         catch (Win32Exception)
         {
-            return false; // no such program
+            return false; // setpriv is not installed.
         }
     }
 
     public static string Command => "/bin/sh";
 
-    /// <summary>Where the command starts; it goes into <see cref="Folder"/> by itself.</summary>
+    /// <summary>The initial working directory. The script changes to <see cref="Folder"/> itself.</summary>
     public static string WorkingFolder => "/";
 
     public string[] Arguments =>
@@ -86,7 +97,9 @@ internal sealed record LocalServer
         Path.Combine(AppContext.BaseDirectory, "Servers", "serve.sh"), Kind, Executable.Path, Folder, Text(Port), Text(OwnerProcessId),
     ];
 
-    /// <summary>Holds the password, which must not be among the arguments.</summary>
+    /// <summary>
+    /// The script's environment variables. They include the password, which must not appear in the arguments.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Variables => new Dictionary<string, string>
     {
         ["SERVER_PASSWORD"] = Password,
@@ -100,12 +113,14 @@ internal sealed record LocalServer
         ["SERVER_GRACE"] = Text((int)Math.Ceiling(Grace.TotalSeconds)),
     };
 
-    /// <summary>For StackExchange.Redis, Npgsql or the etcd store; holds the password.</summary>
+    /// <summary>
+    /// The connection string for StackExchange.Redis, Npgsql or the etcd store, including any password.
+    /// </summary>
     public string ConnectionString => Kind == "etcd" ? $"http://127.0.0.1:{Text(Port)}"
         : Kind == "redis" ? $"127.0.0.1:{Text(Port)},password={Password}"
         : $"Host=127.0.0.1;Port={Text(Port)};Username=postgres;Password={Password};Database={Database ?? "postgres"}";
 
-    /// <summary>Without the password, which a record would show.</summary>
+    /// <summary>Omits the password, which the generated method of a record would print.</summary>
     public override string ToString() => $"{Kind} on 127.0.0.1:{Text(Port)}";
 
     private static LocalServer? Find(string kind, string executable, int port)

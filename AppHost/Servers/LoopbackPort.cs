@@ -4,16 +4,21 @@ using System.Net.Sockets;
 
 namespace AspireElection.AppHost.Servers;
 
-/// <summary>Ports of 127.0.0.1.</summary>
+/// <summary>Finds free ports on 127.0.0.1.</summary>
 internal static class LoopbackPort
 {
-    /// <summary>A port that was free a moment ago; another process may take it before it is bound.</summary>
-    public static int Free() => TryBind(0) ?? throw new InvalidOperationException("No port of 127.0.0.1 is free.");
+    /// <summary>
+    /// Returns a port that is currently free. Another process can still bind it before the caller does.
+    /// </summary>
+    public static int Free() => TryBind(0) ?? throw new InvalidOperationException("No port on 127.0.0.1 is free.");
 
-    /// <summary>The preferred port where it is free, else any free one.</summary>
+    /// <summary>Returns the preferred port if it is free, and otherwise any free port.</summary>
     public static int PreferredOrFree(int preferred) => (HasWildcardListener(preferred) ? null : TryBind(preferred)) ?? Free();
 
-    /// <summary>Windows and macOS allow a bind to 127.0.0.1 while another process listens on all addresses, and divert its local traffic.</summary>
+    /// <summary>
+    /// Returns whether a process listens on the port on all addresses. Windows and macOS would still allow a bind to
+    /// 127.0.0.1, and would divert that process's local traffic.
+    /// </summary>
     private static bool HasWildcardListener(int port)
     {
         try
@@ -37,7 +42,7 @@ internal static class LoopbackPort
         }
         catch (SocketException)
         {
-            return null; // taken, or not allowed: either way the caller needs another one
+            return null; // In use or not permitted. Either way, the caller needs another port.
         }
     }
 }

@@ -1,17 +1,17 @@
 namespace AspireElection.AppHost.Servers;
 
 /// <summary>
-/// A fixed port belongs to one AppHost of this user from its choice on: seconds pass until a server binds to it, and a
-/// second AppHost that starts meanwhile would find it free as well.
+/// Reserves a fixed port for one of this user's AppHosts. Seconds pass between choosing a port and binding it, and a
+/// second AppHost that starts in that time would otherwise choose the same port.
 /// </summary>
 internal static class PortClaim
 {
-    /// <summary>Held open, and with it locked, until this process ends.</summary>
+    /// <summary>The lock files, which stay open and therefore locked until this process exits.</summary>
     private static readonly List<FileStream> s_held = [];
 
-    /// <summary>False while another AppHost has the port.</summary>
+    /// <summary>Reserves a port, or returns false if another AppHost has reserved it.</summary>
     /// <param name="port">The port.</param>
-    /// <param name="cache">Where the AppHosts of this user find each other, such as <see cref="ServerCache.Folder"/>.</param>
+    /// <param name="cache">A folder that this user's AppHosts share, such as <see cref="ServerCache.Folder"/>.</param>
     public static bool TryTake(int port, string cache)
     {
         try
@@ -26,11 +26,14 @@ internal static class PortClaim
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return true; // no cache to write to, as in a home folder that is read-only: whether the port is free decides alone
+            // The cache is not writable, as in a read-only home folder. The caller's bind check alone decides.
+            return true;
         }
     }
 
-    /// <summary>Windows: sharing and lock violation; elsewhere: EWOULDBLOCK of Linux and of macOS. Anything else is no lock.</summary>
+    /// <summary>
+    /// Recognizes a lock conflict: a sharing or lock violation on Windows, and EWOULDBLOCK on Linux and macOS.
+    /// </summary>
     private static bool IsLocked(IOException failure) =>
         OperatingSystem.IsWindows() ? (failure.HResult & 0xFFFF) is 32 or 33 : failure.HResult is 11 or 35;
 }

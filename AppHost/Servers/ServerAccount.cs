@@ -1,9 +1,9 @@
 namespace AspireElection.AppHost.Servers;
 
-/// <summary>Who a server runs as: PostgreSQL refuses to run as root.</summary>
+/// <summary>Chooses the account that a server runs as, because PostgreSQL refuses to run as root.</summary>
 internal static class ServerAccount
 {
-    /// <summary>Null for an ordinary user, who runs the servers as himself; an unprivileged account's name for root.</summary>
+    /// <summary>Returns an unprivileged account for root, or null for other users, who need no switch.</summary>
     public static string? ForRoot() => !Environment.IsPrivilegedProcess ? null : Exists("postgres") ? "postgres" : "nobody";
 
     private static bool Exists(string account) =>

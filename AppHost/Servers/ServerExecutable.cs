@@ -1,10 +1,12 @@
 namespace AspireElection.AppHost.Servers;
 
-/// <summary>A server program of this machine.</summary>
+/// <summary>A locally installed server executable.</summary>
 internal sealed record ServerExecutable(string Path)
 {
-    /// <summary>Looks in PATH, then (PostgreSQL) in Debian's folders of versions, then in what <c>./run</c> unpacked.</summary>
-    /// <returns>Null where the machine has none.</returns>
+    /// <summary>
+    /// Searches PATH, then Debian's versioned PostgreSQL folders, then the servers that <c>./run</c> unpacked.
+    /// </summary>
+    /// <returns>The executable, or null if it is not installed.</returns>
     public static ServerExecutable? Find(string name) =>
         InPath(name) ?? (name == "postgres" ? InDebianFolders() : null) ?? InCache(name);
 
@@ -14,7 +16,7 @@ internal sealed record ServerExecutable(string Path)
         {
             string file = System.IO.Path.Combine(folder, name);
             if (!System.IO.Path.IsPathFullyQualified(file) || !File.Exists(file)) continue;
-            // initdb must be beside the server; a link in PATH may stand alone.
+            // Resolve links: initdb must be next to the server, but PATH may contain a link to the server only.
             string real = new FileInfo(file).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? file;
             if (System.IO.Path.GetFileName(real) != name) real = file;
             if (name == "postgres" && !HasInitdb(real)) continue;

@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 
 namespace AspireElection.AppHost.Servers;
 
-/// <summary>Where a throwaway server keeps its data. Nothing is created here: the server does it and removes it again.</summary>
+/// <summary>Chooses the data folder of a temporary server. <c>serve.sh</c> creates and deletes it.</summary>
 internal static class ServerFolder
 {
     public static string Choose(string server)
     {
-        // Root's home is closed to the unprivileged account that the server runs as.
+        // The unprivileged account that the server runs as cannot access root's home folder.
         string parent = Environment.IsPrivilegedProcess ? OpenTemporaryFolder() : Path.Combine(ServerCache.Folder, "data");
         return Path.Combine(parent, $"aspire-election-{server}-{RandomNumberGenerator.GetHexString(8, lowercase: true)}");
     }

@@ -1,18 +1,19 @@
 #!/bin/sh
-# Runs one throwaway server (Redis, PostgreSQL or etcd) for as long as its owner lives, on loopback only, in a folder of its
-# own that it removes at the end.
+# Runs one temporary server (Redis, PostgreSQL or etcd) until its owner process exits. The server listens on loopback
+# only and uses a dedicated folder, which is deleted on exit.
 #
 #   SERVER_PASSWORD=... sh serve.sh redis|postgres|etcd EXECUTABLE FOLDER PORT OWNER_PID
 #
-# SERVER_PASSWORD   letters and digits; by environment and not by argument, because everyone can read arguments
-# SERVER_ACCOUNT    the account to run as when root (PostgreSQL refuses root)
-# SERVER_DATABASE   postgres: a database to create in a new data folder
-# SERVER_KEEP=1     data survive a kill, and the folder stays at the end: for a test that starts the server again
-# SERVER_CONNECTIONS  postgres: how many clients at one time, default 300
-# SERVER_CLUSTER    etcd: peer ports of all members of its cluster, its own first; default: it is alone
-# SERVER_TIMEOUT    etcd: its election timeout in ms, default 1000; its least lease is 1.5 times that, in whole seconds
-# SERVER_FLAGS      redis, etcd: further flags
-# SERVER_GRACE      seconds, default 2: how long a stop waits for clients to leave, so that a leader can still resign
+# SERVER_PASSWORD     letters and digits; not an argument, because every user can read a process's arguments
+# SERVER_ACCOUNT      the account to run as when started by root (PostgreSQL refuses to run as root)
+# SERVER_DATABASE     postgres: a database to create in a new data folder
+# SERVER_KEEP=1       the data survives a kill and the folder is kept on exit, for tests that restart the server
+# SERVER_CONNECTIONS  postgres: the maximum number of connections, default 300
+# SERVER_CLUSTER      etcd: the peer ports of all cluster members, starting with this one; default: a single member
+# SERVER_TIMEOUT      etcd: the election timeout in ms, default 1000; the minimum lease duration is 1.5 times this
+#                     value, in whole seconds
+# SERVER_FLAGS        redis, etcd: additional flags
+# SERVER_GRACE        seconds that a stop waits for clients to disconnect, so that a leader can resign; default 2
 set -eu
 umask 077
 
@@ -29,8 +30,8 @@ fail() {
     exit 1
 }
 
-# A killed process whose parent does not collect it stays as a zombie that `kill -0` still finds.
-lives() {
+# Reads the state from /proc, because `kill -0` also succeeds for a zombie that its parent has not reaped.
+is_running() {
     while read -r key value _; do
         if [ "$key" = State: ]; then
             [ "$value" != Z ] && [ "$value" != X ]
@@ -40,9 +41,9 @@ lives() {
     return 1
 }
 
-# Replaces the shell that it is called in, so that `become ... &` leaves the server's own process id in $!.
-# The death signal is for the case that this script itself is killed: the server must not outlive it.
-become() {
+# Replaces the calling shell, so that `exec_as_account ... &` leaves the server's process ID in $!. The parent-death
+# signal stops the server if this script is killed.
+exec_as_account() {
     if [ -n "$account" ]; then
         exec setpriv --reuid "$account" --regid "$(id -g "$account")" --clear-groups --pdeathsig "$stop_signal" "$@"
     else
@@ -50,14 +51,15 @@ become() {
     fi
 }
 
-give() {
+chown_to_account() {
     [ -z "$account" ] || chown "$account" "$@"
 }
 
-# Folders of servers that were killed together with this script. A living one holds a lock on its `in-use`; one younger
-# than a minute may not have taken it yet.
-sweep() {
-    find "$(dirname "$folder")" -maxdepth 1 -type d -user "$(id -u)" -name "aspire-election-$kind-*" -mmin +1 2>/dev/null |
+# Deletes the folders of servers that were killed together with this script. A running server holds a lock on its
+# `in-use` file; one whose folder is less than a minute old may not have acquired the lock yet.
+delete_stale_folders() {
+    find "$(dirname "$folder")" -maxdepth 1 -type d -user "$(id -u)" -name "aspire-election-$kind-*" \
+        -mmin +1 2>/dev/null |
         while IFS= read -r left; do
             if [ -e "$left/in-use" ] && flock --nonblock "$left/in-use" true; then
                 release_segment "$left"
@@ -66,7 +68,7 @@ sweep() {
         done
 }
 
-# PostgreSQL's small System V segment survives a kill; the kernel allows only so many of them.
+# PostgreSQL's small System V segment survives a kill, and the kernel limits the number of segments.
 release_segment() {
     if [ -f "$1/data/postmaster.pid" ]; then
         segment=$(sed -n '7s/^ *[0-9][0-9]* *//p' "$1/data/postmaster.pid")
@@ -79,11 +81,12 @@ finish() {
     [ -n "$keep" ] || rm -rf -- "$folder"
 }
 
-# An account cannot look into root's home, where the unpacked servers are: it gets a copy for as long as the server runs.
+# The server's account cannot read root's home folder, which holds the unpacked servers, so it runs a copy.
 make_reachable() {
-    if [ -z "$account" ] || (become test -x "$executable"); then return; fi
+    if [ -z "$account" ] || (exec_as_account test -x "$executable"); then return; fi
     tree=$(dirname "$(dirname "$executable")")
-    [ -f "$tree/unpacked" ] || fail "$executable cannot be run by the account $account: allow it to reach that folder, or start as another user than root"
+    [ -f "$tree/unpacked" ] ||
+        fail "the account $account cannot run $executable; grant it access to that folder, or start as a non-root user"
     if [ ! -d "$folder/server" ]; then
         cp -R "$tree" "$folder/server.new"
         chmod -R go+rX "$folder/server.new"
@@ -99,9 +102,9 @@ start_redis() {
         printf 'daemonize no\ndir "%s/data"\nsave ""\n' "$folder"
         if [ -n "$keep" ]; then printf 'appendonly yes\n'; fi
     } > redis.conf
-    give data redis.conf
-    # shellcheck disable=SC2086 # flags are words
-    become "$executable" "$folder/redis.conf" $flags &
+    chown_to_account data redis.conf
+    # shellcheck disable=SC2086 # $flags must be split into words
+    exec_as_account "$executable" "$folder/redis.conf" $flags &
     server=$!
 }
 
@@ -110,37 +113,41 @@ start_postgres() {
         rm -rf data.new
         mkdir data.new
         printf '%s\n' "$password" > password
-        give data.new password
-        (become "$(dirname "$executable")/initdb" -D "$folder/data.new" --username postgres --auth scram-sha-256 \
-            --pwfile "$folder/password" --encoding UTF8 --locale C.UTF-8 --no-sync) > initdb.log 2>&1 ||
+        chown_to_account data.new password
+        (exec_as_account "$(dirname "$executable")/initdb" -D "$folder/data.new" --username postgres \
+            --auth scram-sha-256 --pwfile "$folder/password" --encoding UTF8 --locale C.UTF-8 \
+            --no-sync) > initdb.log 2>&1 ||
             fail "initdb failed: $(tail -n 3 initdb.log | tr '\n' ' ')"
         if [ -n "$database" ]; then
             printf 'CREATE DATABASE "%s"\n' "$database" |
-                (become "$executable" --single -D "$folder/data.new" postgres) > initdb.log 2>&1 ||
-                fail "the database $database was not created: $(tail -n 3 initdb.log | tr '\n' ' ')"
+                (exec_as_account "$executable" --single -D "$folder/data.new" postgres) > initdb.log 2>&1 ||
+                fail "could not create the database $database: $(tail -n 3 initdb.log | tr '\n' ' ')"
         fi
         rm -f password initdb.log
         mv data.new data
     fi
-    # A follower's wait for the lock ends once a lease as an ERROR of the server: a healthy election would fill the log.
-    # No socket file: its path has a limit of 107 bytes, and everybody connects by TCP. No /dev/shm: containers make it tiny.
-    become "$executable" -D "$folder/data" -p "$port" -c listen_addresses=127.0.0.1 -c unix_socket_directories= \
-        -c "max_connections=$connections" -c dynamic_shared_memory_type=mmap -c jit=off -c log_min_messages=log &
+    # log_min_messages: a follower's wait for the lock times out once per lease duration, and the server logs that as an
+    # ERROR, so a healthy election would fill the log.
+    # No Unix socket: its path is limited to 107 bytes, and all clients use TCP.
+    # No /dev/shm: it is very small in containers.
+    exec_as_account "$executable" -D "$folder/data" -p "$port" -c listen_addresses=127.0.0.1 \
+        -c unix_socket_directories= -c "max_connections=$connections" \
+        -c dynamic_shared_memory_type=mmap -c jit=off -c log_min_messages=log &
     server=$!
 }
 
-# Loopback only and without users: unlike the others it can be given a password only once it runs, by its own client.
+# etcd listens on loopback only and has no authentication: a password can be set only through its client, after startup.
 start_etcd() {
-    # A member that is alone never speaks to a peer; port 0 is any.
+    # A single member never contacts a peer, so it can use port 0 (any free port).
     own=${members%%,*} cluster='' scheme=http
     for peer in $(printf '%s' "${members:-0}" | tr ',' ' '); do
         cluster=$cluster${cluster:+,}m$peer=http://127.0.0.1:$peer
     done
     case $flags in *--cert-file*) scheme=https ;; esac
     case $(uname -m) in aarch64) export ETCD_UNSUPPORTED_ARCH=arm64 ;; esac
-    if [ -n "$account" ]; then mkdir -p data && chmod 700 data && give data; fi
-    # shellcheck disable=SC2086 # flags are words
-    become "$executable" --name "m${own:-0}" --data-dir "$folder/data" --logger zap --log-level warn \
+    if [ -n "$account" ]; then mkdir -p data && chmod 700 data && chown_to_account data; fi
+    # shellcheck disable=SC2086 # $flags must be split into words
+    exec_as_account "$executable" --name "m${own:-0}" --data-dir "$folder/data" --logger zap --log-level warn \
         --auto-compaction-mode periodic --auto-compaction-retention 1h \
         --listen-client-urls "$scheme://127.0.0.1:$port" --advertise-client-urls "$scheme://127.0.0.1:$port" \
         --listen-peer-urls "http://127.0.0.1:${own:-0}" --initial-advertise-peer-urls "http://127.0.0.1:${own:-0}" \
@@ -152,8 +159,8 @@ has_clients() {
     grep -q " 0100007F:$(printf %04X "$port") [0-9A-F]*:[0-9A-F]* 01 " /proc/net/tcp
 }
 
-# Waits up to $1 tenths of a second while the rest of the line is true.
-while_true() {
+# Waits up to $1 tenths of a second while the command in the remaining arguments succeeds.
+wait_while() {
     tenths=$1
     shift
     while [ "$tenths" -gt 0 ] && "$@"; do
@@ -163,42 +170,42 @@ while_true() {
 }
 
 stop_server() {
-    while_true $((grace * 10)) has_clients
+    wait_while $((grace * 10)) has_clients
     kill -s "$stop_signal" "$server" 2>/dev/null || :
-    while_true 30 lives "$server"
-    if lives "$server"; then kill -s QUIT "$server" 2>/dev/null || :; fi
-    while_true 5 lives "$server"
-    if lives "$server"; then kill -s KILL "$server" 2>/dev/null || :; fi
+    wait_while 30 is_running "$server"
+    if is_running "$server"; then kill -s QUIT "$server" 2>/dev/null || :; fi
+    wait_while 5 is_running "$server"
+    if is_running "$server"; then kill -s KILL "$server" 2>/dev/null || :; fi
 }
 
 case $kind in
     redis | etcd) stop_signal=TERM ;;
-    postgres) stop_signal=INT ;; # its SIGTERM waits for every client to leave
-    *) fail "is neither redis nor postgres nor etcd" ;;
+    postgres) stop_signal=INT ;; # On SIGTERM, PostgreSQL waits for every client to disconnect.
+    *) fail "unknown server; allowed: redis, postgres or etcd" ;;
 esac
 
 trap 'stopping=yes' TERM INT HUP
 trap finish EXIT
 mkdir -p "$folder"
-exec 9> "$folder/in-use" # inherited by the server on purpose: the folder is in use as long as either lives
+exec 9> "$folder/in-use" # The server inherits this, so the folder stays locked while either process runs.
 flock --shared 9
 if [ -n "$account" ]; then chmod 711 "$folder"; fi
 cd "$folder"
-sweep
+delete_stale_folders
 make_reachable
 [ -n "$stopping" ] || "start_$kind"
 if [ -n "$server" ]; then
     printf '%s\n' "$server" > server.pid
-    while [ -z "$stopping" ] && lives "$server" && lives "$owner"; do
+    while [ -z "$stopping" ] && is_running "$server" && is_running "$owner"; do
         sleep 1 9>&- &
         wait $! || :
     done
     kill $! 2>/dev/null || :
-    if lives "$server"; then
+    if is_running "$server"; then
         stop_server
         stopping=yes
     fi
     code=0
     wait "$server" || code=$?
-    [ -n "$stopping" ] || fail "the server ended by itself, exit code $code"
+    [ -n "$stopping" ] || fail "the server exited unexpectedly with code $code"
 fi

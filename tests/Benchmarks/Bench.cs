@@ -5,7 +5,7 @@ using AspireElection.Benchmarks.Report;
 
 namespace AspireElection.Benchmarks;
 
-/// <summary>Measures part after part; what one has found stays when a later one fails.</summary>
+/// <summary>Runs the benchmark parts in sequence. Earlier results are kept if a later part fails.</summary>
 internal sealed class Bench(Options options, CancellationToken stop)
 {
     private readonly DateTimeOffset _began = DateTimeOffset.UtcNow;
@@ -26,11 +26,14 @@ internal sealed class Bench(Options options, CancellationToken stop)
             Console.WriteLine(FiguresTable.Of(findings).Text);
         var worse = options.Quick && !stop.IsCancellationRequested ? await CompareAsync(findings, servers) : [];
         foreach (var broken in run.Broken.Concat(worse))
-            Console.Error.WriteLine($"WRONG: {broken}");
+            Console.Error.WriteLine($"FAILED: {broken}");
         return run.Broken.Count + worse.Count == 0 && !stop.IsCancellationRequested ? 0 : 1;
     }
 
-    /// <summary>A ratio that is worse than the committed one may be a busy machine's: its part is measured up to twice again.</summary>
+    /// <summary>
+    /// Compares the ratios with the committed ones. A worse ratio can be caused by a busy machine, so its part is
+    /// measured up to two more times.
+    /// </summary>
     private async Task<IReadOnlyList<string>> CompareAsync(Findings findings, Servers servers)
     {
         const int mostTries = 3;
@@ -42,7 +45,7 @@ internal sealed class Bench(Options options, CancellationToken stop)
         while (compared.Any(c => c.IsWorse) && measured.Count < mostTries && !stop.IsCancellationRequested)
         {
             var suspects = Suspects(compared, findings.Rows);
-            Progress.Tell($"Measured again, because a ratio was worse than the committed one: {string.Join(", ", suspects.Select(p => p.Name))}");
+            Progress.Tell($"Measuring again, because a ratio was worse than the committed one: {string.Join(", ", suspects.Select(p => p.Name))}");
             measured.Add((await FindingsAsync(await MeasureAsync(suspects, servers, again: true), servers)).Ratios);
             compared = Comparison.Of(committed, measured);
         }
@@ -51,7 +54,7 @@ internal sealed class Bench(Options options, CancellationToken stop)
         return [.. compared.Where(c => c.IsWorse).Select(c => c.Complaint)];
     }
 
-    /// <summary>Those that measured the figure, and those that measured its peer.</summary>
+    /// <summary>Returns the parts that measured a regressed figure or its baseline.</summary>
     private List<IPart> Suspects(IReadOnlyList<Comparison> compared, IReadOnlyList<Row> rows)
     {
         var worse = rows.Where(r => compared.Any(c => c.IsWorse && c.Figure == r.Figure)).ToList();
@@ -66,7 +69,7 @@ internal sealed class Bench(Options options, CancellationToken stop)
         {
             Progress.Begin(parts[i].Name, parts[i].Estimate(run), parts.Skip(i + 1).Aggregate(TimeSpan.Zero, (sum, p) => sum + p.Estimate(run)));
             await MeasureAsync(parts[i], run);
-            // What is found is kept, whatever happens to the parts that follow.
+            // Save the results after each part, in case a later part fails.
             if (!options.Quick && !again)
                 Write(await FindingsAsync(run, servers));
         }
@@ -84,17 +87,17 @@ internal sealed class Bench(Options options, CancellationToken stop)
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
-            run.CannotMeasure(part.Name, "the run was stopped");
+            run.CannotMeasure(part.Name, "the run was canceled");
         }
         catch (Exception exception) when (options.Quick && !again)
         {
-            run.Tell($"measured again, because the first time failed: {exception.GetType().Name}: {exception.Message}");
+            run.Tell($"retrying, because the first attempt failed: {exception.GetType().Name}: {exception.Message}");
             await MeasureAsync(part, run, again: true);
             return;
         }
         catch (Exception exception)
         {
-            run.Breaks($"was not measured to its end: {exception.GetType().Name}: {exception.Message}");
+            run.Breaks($"the measurement did not complete: {exception.GetType().Name}: {exception.Message}");
         }
 
         Progress.Tell(string.Create(CultureInfo.InvariantCulture, $"{part.Name}: {Stopwatch.GetElapsedTime(beganAt).TotalSeconds:0} s"));

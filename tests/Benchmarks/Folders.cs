@@ -1,16 +1,18 @@
 namespace AspireElection.Benchmarks;
 
-/// <summary>Where this program finds the sources, and puts what it has found.</summary>
+/// <summary>The paths of the repository and of the benchmark results.</summary>
 internal static class Folders
 {
     public static string Root { get; } = FindRoot();
 
-    /// <summary>Kept by git; the quick run compares itself with it.</summary>
+    /// <summary>The results under version control, which a quick run is compared with.</summary>
     public static string CommittedFile => Path.Combine(Root, "tests", "Benchmarks", "committed.json");
 
     public static string CommittedPage => Path.Combine(Root, "docs", "figures.md");
 
-    /// <summary>Of the last full run; one of some parts only does not replace it.</summary>
+    /// <summary>
+    /// The results of the last full run, without a file extension. A partial run does not replace them.
+    /// </summary>
     public static string Full => Artifact("bench");
 
     public static string Quick => Artifact("bench-quick");
@@ -27,6 +29,6 @@ internal static class Folders
                 return folder.FullName;
         }
 
-        throw new InvalidOperationException("AspireElection.sln was not found above the benchmark's own folder.");
+        throw new InvalidOperationException("AspireElection.sln was not found in any parent of the benchmark's folder.");
     }
 }

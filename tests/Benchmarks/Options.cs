@@ -2,17 +2,21 @@ using System.Globalization;
 
 namespace AspireElection.Benchmarks;
 
-/// <summary>What was asked for on the command line.</summary>
-/// <param name="Quick">Under two minutes: few rounds, and ratios are compared with the committed ones.</param>
-/// <param name="Rounds">How often each thing is done.</param>
-/// <param name="Only">The parts that are wanted; empty: all.</param>
-/// <param name="List">Names the parts and measures nothing.</param>
-/// <param name="CommitTable">Copies the last full and the last quick run into docs, and measures nothing.</param>
+/// <summary>The command-line options.</summary>
+/// <param name="Quick">
+/// Whether to run few rounds, in under two minutes, and compare the ratios with the committed ones.
+/// </param>
+/// <param name="Rounds">The number of rounds per measurement.</param>
+/// <param name="Only">The parts to run, or empty for all parts.</param>
+/// <param name="List">Whether to list the parts instead of measuring.</param>
+/// <param name="CommitTable">Whether to copy the last full and quick results to the docs instead of measuring.</param>
 internal sealed record Options(bool Quick, int Rounds, IReadOnlyList<string> Only, bool List, bool CommitTable)
 {
     private const int MostRounds = 10_000;
 
-    /// <summary>Throws <see cref="FormatException"/> with a line for people where something is wrong.</summary>
+    /// <summary>
+    /// Parses the arguments. Throws a <see cref="FormatException"/> with a one-line message if one is invalid.
+    /// </summary>
     public static Options Parse(string[] arguments, IReadOnlyList<string> parts)
     {
         var (quick, list, commit) = (false, false, false);
@@ -28,7 +32,7 @@ internal sealed record Options(bool Quick, int Rounds, IReadOnlyList<string> Onl
                 case "--commit-table": commit = true; break;
                 case "--rounds": rounds = Count(Value(flag, left)); break;
                 case "--only": only.Add(Known(Value(flag, left), parts)); break;
-                default: throw new FormatException($"{flag} is no flag of the benchmarks: see ./run bench --help");
+                default: throw new FormatException($"Unknown flag {flag}; see ./run bench --help");
             }
         }
 
@@ -36,13 +40,13 @@ internal sealed record Options(bool Quick, int Rounds, IReadOnlyList<string> Onl
     }
 
     private static string Value(string flag, Queue<string> left) =>
-        left.TryDequeue(out var value) && value.Length > 0 ? value : throw new FormatException($"{flag} needs a value: see ./run bench --help");
+        left.TryDequeue(out var value) && value.Length > 0 ? value : throw new FormatException($"{flag} needs a value; see ./run bench --help");
 
     private static int Count(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= MostRounds
             ? count
-            : throw new FormatException($"--rounds is a number from 1 to {MostRounds}, not '{text}'");
+            : throw new FormatException($"--rounds must be a number from 1 to {MostRounds}, not '{text}'");
 
     private static string Known(string part, IReadOnlyList<string> parts) =>
-        parts.Contains(part) ? part : throw new FormatException($"--only: there is no part '{part}'; there are {string.Join(", ", parts)}");
+        parts.Contains(part) ? part : throw new FormatException($"--only: unknown part '{part}'; allowed: {string.Join(", ", parts)}");
 }

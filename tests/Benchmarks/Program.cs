@@ -4,7 +4,7 @@ using AspireElection.Benchmarks.Contenders;
 using AspireElection.Benchmarks.Parts;
 using AspireElection.Benchmarks.Report;
 
-// What this program does as a child of itself.
+// The benchmark starts itself as a child process with these commands.
 switch (args)
 {
     case [ContenderCommand.Word, .. var rest]:
@@ -32,7 +32,7 @@ if (options.List)
     return Catalogue.Print(options);
 
 using var stop = new CancellationTokenSource();
-// A run that is told to stop ends its children first; told twice, it ends at once.
+// The first signal stops the child processes before exiting. A second signal exits immediately.
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, EndInOrder);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, EndInOrder);
 return await new Bench(options, stop.Token).RunAsync();

@@ -2,7 +2,7 @@ using AspireElection.Benchmarks.Report;
 
 namespace AspireElection.Benchmarks;
 
-/// <summary>One run: how thorough it is, and what it has found so far.</summary>
+/// <summary>The settings and the accumulated results of one benchmark run.</summary>
 internal sealed class Run(bool quick, int rounds, Servers servers, CancellationToken stop = default)
 {
     private readonly Lock _gate = new();
@@ -12,48 +12,52 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
     private readonly List<string> _told = [];
     private string _part = string.Empty;
 
-    /// <summary>Under two minutes in all: fewer rounds, and only what has a peer.</summary>
+    /// <summary>
+    /// Whether the run takes under two minutes, with fewer rounds and only the figures that have a baseline.
+    /// </summary>
     public bool Quick { get; } = quick;
 
-    /// <summary>How often each thing is done at most.</summary>
+    /// <summary>The maximum number of rounds per measurement.</summary>
     public int Rounds { get; } = rounds;
 
-    /// <summary>The servers that all parts share, each started when it is first asked for.</summary>
+    /// <summary>The servers that all parts share. Each starts on first use.</summary>
     public Servers Servers { get; } = servers;
 
-    /// <summary>Ctrl+C: end what was started, and throw.</summary>
+    /// <summary>Canceled by Ctrl+C. A part must then stop what it started and throw.</summary>
     public CancellationToken Stop { get; } = stop;
 
     public IReadOnlyList<Figure> Figures => _figures;
 
     public IReadOnlyList<NotMeasured> NotMeasured => _notMeasured;
 
-    /// <summary>What must never be and was seen, and parts that failed: the run ends with exit code 1.</summary>
+    /// <summary>The invariant violations and failed parts. Any entry makes the run exit with code 1.</summary>
     public IReadOnlyList<string> Broken => _broken;
 
-    /// <summary>What people should know, such as rounds that failed.</summary>
+    /// <summary>The warnings, such as failed rounds.</summary>
     public IReadOnlyList<string> Told => _told;
 
-    /// <summary>What is added from now on belongs to that part.</summary>
+    /// <summary>Attributes all subsequent results to the given part.</summary>
     public void Begin(string part) => _part = part;
 
     public void Add(Figure figure)
     {
         if (figure.Values.Count == 0)
         {
-            CannotMeasure(figure.Name, figure.Failed == 0 ? "no round was made" : $"all {figure.Failed} rounds failed");
+            CannotMeasure(figure.Name, figure.Failed == 0 ? "no rounds ran" : $"all {figure.Failed} rounds failed");
             return;
         }
 
         lock (_gate)
         {
-            // A part that is measured again, because it failed the first time, counts once.
+            // A part that is retried after a failure replaces its earlier figures.
             _figures.RemoveAll(f => f.Name == figure.Name);
             _figures.Add(figure with { Part = _part });
         }
     }
 
-    /// <summary>What fails here does not cost the figures of the others.</summary>
+    /// <summary>
+    /// Runs a measurement and records its failure, so that the other measurements still produce figures.
+    /// </summary>
     public async Task TryAsync(string name, Func<Task> measure)
     {
         try
@@ -62,27 +66,29 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
         }
         catch (Exception exception) when (!Stop.IsCancellationRequested)
         {
-            CannotMeasure(name, "its measurement failed");
+            CannotMeasure(name, "the measurement failed");
             Breaks($"{name}: {exception.Message}");
         }
     }
 
-    /// <summary>A peer that cannot be had here is listed, with the reason.</summary>
+    /// <summary>Records that something cannot be measured here, such as an unavailable alternative, and why.</summary>
     public void CannotMeasure(string name, string why)
     {
         lock (_gate)
             _notMeasured.Add(new NotMeasured(_part, name, why));
     }
 
-    /// <summary>Something that must never be: two leaders, a part that could not be measured at all.</summary>
+    /// <summary>
+    /// Records a problem that fails the run, such as two leaders or a part that could not be measured.
+    /// </summary>
     public void Breaks(string what)
     {
         lock (_gate)
             _broken.Add($"{_part}: {what}");
-        Progress.Tell($"WRONG: {_part}: {what}");
+        Progress.Tell($"FAILED: {_part}: {what}");
     }
 
-    /// <summary>Something that people should know and that does not count against the run, such as a round that failed.</summary>
+    /// <summary>Records a problem that does not fail the run, such as a failed round.</summary>
     public void Tell(string what)
     {
         lock (_gate)

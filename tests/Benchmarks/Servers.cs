@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Benchmarks;
 
-/// <summary>The servers of a run: each is started when it is first asked for, and all parts use the same.</summary>
+/// <summary>The servers that all parts of a run share. Each starts on first use.</summary>
 internal sealed class Servers : IAsyncDisposable
 {
     private readonly Lock _gate = new();
@@ -18,21 +18,25 @@ internal sealed class Servers : IAsyncDisposable
 
     public Task<RedisServer> RedisAsync() => Once(ref _redis, () => new RedisServer());
 
-    /// <summary>With room for 300 clients.</summary>
+    /// <summary>Returns the PostgreSQL server, which accepts 300 connections.</summary>
     public Task<PostgresServer> PostgresAsync() => Once(ref _postgres, () => new PostgresServer());
 
-    /// <summary>With its usual times: no lease below two seconds.</summary>
+    /// <summary>
+    /// Returns the etcd server. It uses the default timeouts, so the minimum lease duration is two seconds.
+    /// </summary>
     public Task<EtcdServer> EtcdAsync() => Once(ref _etcd, EtcdServer.WithUsualTimes);
 
-    /// <summary>An API server without a cluster.</summary>
+    /// <summary>Returns a Kubernetes API server that runs without a cluster.</summary>
     public Task<KubernetesServer> KubernetesAsync() => _kubernetes ??= StartedKubernetesAsync();
 
-    /// <summary>The file by which a client reaches the API server through that port.</summary>
+    /// <summary>
+    /// Writes a kubeconfig file that reaches the API server through the given port, and returns its path.
+    /// </summary>
     public string Kubeconfig(int port) => KubernetesServer.Kubeconfig(NewFolder(), port);
 
     public string NewFolder() => _folder.Value.CreateSubdirectory(Path.GetRandomFileName()).FullName;
 
-    /// <summary>The connection string of a database in which nobody has left anything.</summary>
+    /// <summary>Creates an empty database and returns its connection string.</summary>
     public async Task<string> NewDatabaseAsync()
     {
         var (server, name) = (await PostgresAsync(), $"bench_{Guid.NewGuid():N}");
@@ -40,7 +44,7 @@ internal sealed class Servers : IAsyncDisposable
         return new NpgsqlConnectionStringBuilder(server.ConnectionString) { Database = name }.ConnectionString;
     }
 
-    /// <summary>Of those that were started.</summary>
+    /// <summary>Returns the versions of the servers that were started.</summary>
     public async Task<IReadOnlyDictionary<string, string>> VersionsAsync()
     {
         var versions = new Dictionary<string, string>();
@@ -78,7 +82,7 @@ internal sealed class Servers : IAsyncDisposable
         return server;
     }
 
-    /// <summary>Groups that run side by side ask at one time.</summary>
+    /// <summary>Starts a server once, even if concurrent measurements request it at the same time.</summary>
     private Task<T> Once<T>(ref Task<T>? started, Func<T> make)
         where T : RealServer
     {

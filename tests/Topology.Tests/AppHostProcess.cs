@@ -4,7 +4,9 @@ using AspireElection.Tests.Machine;
 
 namespace AspireElection.Topology.Tests;
 
-/// <summary>The AppHost as a process of its own, in the environment that `dotnet run` gives it.</summary>
+/// <summary>
+/// Runs the AppHost as a separate process, with the environment that <c>dotnet run</c> would give it.
+/// </summary>
 internal sealed class AppHostProcess : IDisposable
 {
     private const string MarkName = "TOPOLOGY_TEST";
@@ -18,9 +20,10 @@ internal sealed class AppHostProcess : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        // As in the launch profile: without it Aspire's projects send their metrics once a minute.
+        // This matches the launch profile. Without it, Aspire's projects send metrics only once a minute.
         start.Environment["DOTNET_ENVIRONMENT"] = "Development";
-        // Aspire asks the package feed for a newer version of itself, by a process that carries the mark too.
+        // Aspire's version check queries the package feed from a child process, which would inherit the marker
+        // variable.
         start.Environment["ASPIRE_VERSION_CHECK_DISABLED"] = "true";
         start.Environment[MarkName] = mark[(MarkName.Length + 1)..];
         foreach (var (name, value) in environment) start.Environment[name] = value;
@@ -37,16 +40,19 @@ internal sealed class AppHostProcess : IDisposable
 
     public int ExitCode => process.ExitCode;
 
-    /// <summary>The folders of its own that are there.</summary>
+    /// <summary>The temporary folders of this AppHost that currently exist.</summary>
     public string[] Folders => Directory.GetDirectories(Path.GetTempPath(), $"aspire-election-*-{process.Id}-*");
 
     public IReadOnlyList<int> Processes => LinuxProcess.With(mark);
 
-    /// <summary>Skips the current test off Linux. Call it before starting an AppHost that gets far enough to start child processes.</summary>
+    /// <summary>
+    /// Skips the current test except on Linux. Call it before starting an AppHost that gets far enough to start child
+    /// processes.
+    /// </summary>
     public static void SkipUnlessLinux() =>
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The test sends Linux signals and finds the AppHost's child processes through /proc.");
 
-    /// <summary>What follows <c>name: </c> on the line that the AppHost prints at column 0.</summary>
+    /// <summary>Waits for the AppHost to print an unindented <c>name: URL</c> line, and returns the URL.</summary>
     public Task<string> AddressAsync(string name) =>
         Wait.UntilAsync<string>($"the line '{name}: …'", Wait.Startup, () => Task.FromResult((
             Lines.FirstOrDefault(l => l.StartsWith(name + ": http", StringComparison.Ordinal))?[(name.Length + 2)..],

@@ -8,9 +8,9 @@ public sealed class AppHostProcessTests
     [Theory]
     [InlineData("--replicas three", "--replicas three")]
     [InlineData("--store", "--store")]
-    [InlineData("-x=1", "-x=1: Aspire reads no value of a flag with one dash; allowed: --x=1")]
+    [InlineData("-x=1", "-x=1: a flag with a value needs two dashes; use --x=1")]
     [InlineData("--AppHost:Theirs -x=1 --store floppy", "--store floppy")]
-    public async Task A_wrong_flag_ends_with_code_2_and_one_line_that_names_it(string flags, string named)
+    public async Task An_invalid_flag_exits_with_code_2_and_one_line_that_names_the_flag(string flags, string named)
     {
         using var host = new AppHostProcess(s_plain, flags.Split(' '));
         await host.WaitForExitAsync(Wait.Startup);
@@ -21,7 +21,7 @@ public sealed class AppHostProcessTests
     }
 
     [Fact]
-    public async Task Wrong_flags_are_all_reported_at_once()
+    public async Task All_invalid_flags_are_reported_together()
     {
         using var host = new AppHostProcess(s_plain, "--store", "floppy", "--replicas", "0", "--servers=cloud");
         await host.WaitForExitAsync(Wait.Startup);
@@ -31,7 +31,7 @@ public sealed class AppHostProcessTests
     }
 
     [Fact]
-    public async Task Wrong_settings_that_the_workers_would_inherit_end_it_with_code_2_and_a_line_each()
+    public async Task Invalid_inherited_worker_settings_exit_with_code_2_and_one_line_each()
     {
         var wrong = new Dictionary<string, string> { ["LEASE_DURATION"] = "soon", ["NODE_TIMEOUT"] = "", ["ELECTION_ADMIN_TOKEN"] = "short", ["DASHBOARD_ADMIN_TOKEN"] = "0123456789abcdeä" };
         using var host = new AppHostProcess(wrong, "--store", "file");
@@ -47,9 +47,12 @@ public sealed class AppHostProcessTests
             host.Errors.Where(l => l.Length > 0));
     }
 
-    /// <summary>A proxy of the environment is not for this machine: the workers wait for an etcd that answers, a page is opened once it does.</summary>
+    /// <summary>
+    /// Loopback requests must bypass the proxy: the workers start only after etcd passes its HTTP health check, and a
+    /// page is opened only once it is healthy.
+    /// </summary>
     [Fact, IntegrationTier]
-    public async Task The_printed_links_lead_to_both_pages_past_any_proxy_and_one_of_them_opens_the_drills()
+    public async Task Printed_links_work_despite_a_proxy_and_only_the_admin_link_enables_failover_tests()
     {
         using var opener = new StandInPrograms();
         opener.Add("xdg-open", "");
@@ -80,9 +83,9 @@ public sealed class AppHostProcessTests
         Assert.DoesNotContain(host.Lines.Concat(host.Errors), l => l.Contains(admin[^32..], StringComparison.Ordinal) && !l.StartsWith("dashboard-admin: ", StringComparison.Ordinal));
     }
 
-    /// <summary>Aspire's start goes on until the workers are created, and these wait for Redis.</summary>
+    /// <summary>Aspire's startup does not complete until the workers are created, and they wait for Redis.</summary>
     [Fact, FullTier]
-    public async Task The_Aspire_dashboard_is_told_and_a_signal_heeded_while_a_server_is_not_healthy()
+    public async Task The_Aspire_link_is_printed_and_SIGTERM_is_handled_while_a_server_is_unhealthy()
     {
         MachineServers.SkipUnlessSupported();
         var folder = Directory.CreateTempSubdirectory("election-deaf-").FullName;
@@ -112,7 +115,7 @@ public sealed class AppHostProcessTests
     {
         using var host = new AppHostProcess(s_plain, "--store", "redis");
         await host.AddressAsync("worker");
-        // The programs that are built already, without the seconds that `dotnet run` takes.
+        // The workers start from their built assemblies, which avoids the seconds that `dotnet run` takes.
         Assert.DoesNotContain("run --project", LinuxProcess.Describe(host.Processes), StringComparison.Ordinal);
         await host.AddressAsync("aspire");
         host.Send(Signal.Terminate);
@@ -122,19 +125,19 @@ public sealed class AppHostProcessTests
         var left = host.Processes;
         Assert.DoesNotContain("Workers.dll", LinuxProcess.Describe(left), StringComparison.Ordinal);
         Assert.DoesNotContain("redis-server", LinuxProcess.Describe(left), StringComparison.Ordinal);
-        // The control plane itself goes last, and nobody waits for that.
-        await Wait.UntilTrueAsync("all processes end", TimingBounds.Limit(TimeSpan.FromSeconds(10)), () =>
+        // The control plane exits last, and the AppHost does not wait for it.
+        await Wait.UntilTrueAsync("all processes exit", TimingBounds.Limit(TimeSpan.FromSeconds(10)), () =>
             host.Processes is { Count: > 0 } left ? LinuxProcess.Describe(left) : null);
     }
 
     [Fact, FullTier]
-    public async Task Nothing_is_left_thirty_seconds_after_a_kill()
+    public async Task All_child_processes_exit_within_thirty_seconds_after_the_AppHost_is_killed()
     {
         using var host = new AppHostProcess(s_plain, "--store", "redis");
         await host.AddressAsync("worker");
         host.Send(Signal.Kill);
 
-        await Wait.UntilTrueAsync("all processes end", TimeSpan.FromSeconds(30), () =>
+        await Wait.UntilTrueAsync("all processes exit", TimeSpan.FromSeconds(30), () =>
             host.Processes is { Count: > 0 } left ? LinuxProcess.Describe(left) : null);
     }
 }

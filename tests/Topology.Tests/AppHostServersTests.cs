@@ -1,6 +1,6 @@
 namespace AspireElection.Topology.Tests;
 
-/// <summary>Where the servers run, told by the first lines of the AppHost.</summary>
+/// <summary>Tests where the AppHost runs the servers, based on its first lines of output.</summary>
 [IntegrationTier]
 public sealed class AppHostServersTests
 {
@@ -10,7 +10,7 @@ public sealed class AppHostServersTests
     public AppHostServersTests() => AppHostProcess.SkipUnlessLinux();
 
     [Fact]
-    public async Task An_engine_that_answers_but_runs_nothing_leaves_the_servers_to_the_machine_or_the_election_to_files()
+    public async Task Containers_are_not_used_when_the_engine_responds_but_cannot_run_them()
     {
         using var engines = new StandInPrograms();
         engines.Add("docker", Refusing);
@@ -23,7 +23,7 @@ public sealed class AppHostServersTests
     }
 
     [Fact]
-    public async Task Containers_that_are_asked_for_and_do_not_run_end_it_with_code_2_and_one_line()
+    public async Task Requesting_containers_that_cannot_run_exits_with_code_2_and_one_line()
     {
         using var engines = new StandInPrograms();
         engines.Add("docker", Refusing);
@@ -33,27 +33,27 @@ public sealed class AppHostServersTests
 
         Assert.Equal(2, host.ExitCode);
         Assert.Equal(
-            $"--servers containers: {Why}; podman run failed: Error: crun: operation not permitted. Start or mend the engine, or leave out --servers",
+            $"--servers containers: {Why}; podman run failed: Error: crun: operation not permitted. Start or fix the container engine, or omit --servers",
             Assert.Single(host.Errors, l => l.Length > 0));
     }
 
-    /// <summary>By itself Aspire would take the docker that answers.</summary>
+    /// <summary>By default, Aspire would choose Docker, because it responds.</summary>
     [Fact]
-    public async Task Aspire_is_told_the_engine_that_runs_containers()
+    public async Task Aspire_is_configured_with_the_engine_that_can_run_containers()
     {
         using var engines = new StandInPrograms();
         engines.Add("docker", Refusing);
         engines.Add("podman", "");
         using var host = Start(engines, "--servers", "auto");
 
-        Assert.Equal("redis: a container, because podman runs them", await LineAsync(host, "redis: "));
-        Assert.Equal("postgres: a container, because podman runs them", await LineAsync(host, "postgres: "));
+        Assert.Equal("redis: runs in a container, because podman is available", await LineAsync(host, "redis: "));
+        Assert.Equal("postgres: runs in a container, because podman is available", await LineAsync(host, "postgres: "));
         Assert.Contains("--container-runtime \"podman\"", await LineAsync(host, "      Starting DCP"), StringComparison.Ordinal);
         Assert.Contains(engines.CallsOf("podman"), c => c.StartsWith("image inspect docker.io/library/redis:", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Without_an_engine_and_without_servers_it_elects_through_files_and_says_why()
+    public async Task Without_an_engine_or_local_servers_the_file_store_is_used_and_the_reason_is_printed()
     {
         using var engines = new StandInPrograms();
         engines.Add("docker", Refusing);
@@ -63,7 +63,7 @@ public sealed class AppHostServersTests
 
         var line = await LineAsync(host, "redis: ");
         Assert.StartsWith($"redis: not started, because {Why}, and this machine has no ", line, StringComparison.Ordinal);
-        Assert.EndsWith(": the file store is used", line, StringComparison.Ordinal);
+        Assert.EndsWith("; using the file store instead", line, StringComparison.Ordinal);
         await host.AddressAsync("worker");
 
         Assert.Single(host.Folders);
@@ -73,7 +73,7 @@ public sealed class AppHostServersTests
     }
 
     [Fact]
-    public async Task A_server_that_ends_while_the_workers_wait_for_it_is_told()
+    public async Task A_server_that_exits_while_the_workers_wait_for_it_is_reported()
     {
         MachineServers.SkipUnlessSupported();
         using var programs = new StandInPrograms();
@@ -81,7 +81,7 @@ public sealed class AppHostServersTests
         using var host = Start(programs, "--servers", "local");
 
         var line = await LineAsync(host, "redis: not healthy");
-        Assert.EndsWith("its console log is in the Aspire dashboard. To go on without it: --store file", line, StringComparison.Ordinal);
+        Assert.EndsWith("its console log is in the Aspire dashboard. To run without it, use --store file", line, StringComparison.Ordinal);
     }
 
     private static AppHostProcess Start(StandInPrograms engines, params string[] args) =>

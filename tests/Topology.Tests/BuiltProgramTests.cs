@@ -2,7 +2,7 @@ using AspireElection.AppHost;
 
 namespace AspireElection.Topology.Tests;
 
-/// <summary>When a replica may start by the program that is there, and when it has to be built.</summary>
+/// <summary>Tests when a replica can start from its built assembly and when it must be rebuilt.</summary>
 public sealed class BuiltProgramTests : IDisposable
 {
     private static readonly DateTime s_built = new(2026, 1, 2, 0, 0, 0, DateTimeKind.Utc);
@@ -25,14 +25,14 @@ public sealed class BuiltProgramTests : IDisposable
     [InlineData("App/App.csproj")]
     [InlineData("App/New.cs")]
     [InlineData("Library/Parts/Part.cs")]
-    public void An_edit_after_the_build_is_seen_also_in_what_the_project_refers_to(string file)
+    public void An_edit_after_the_build_is_detected_in_the_project_and_its_references(string file)
     {
         Write(file, file.EndsWith("csproj", StringComparison.Ordinal) ? "<Project />" : "", s_built.AddSeconds(1));
         Assert.False(IsUnchanged());
     }
 
     [Fact]
-    public void A_reference_that_is_not_found_is_left_to_a_build()
+    public void A_project_with_an_unresolved_reference_counts_as_changed()
     {
         Write("App/App.csproj", """<Project><ItemGroup><ProjectReference Include="$(Elsewhere)/Library.csproj" /></ItemGroup></Project>""");
         Assert.False(IsUnchanged());
@@ -42,7 +42,7 @@ public sealed class BuiltProgramTests : IDisposable
     [InlineData("DOTNET_WATCH", "1")]
     [InlineData("DOTNET_WATCH", "true")]
     [InlineData("DEBUG_SESSION_PORT", "127.0.0.1:1")]
-    public void Watching_and_an_IDE_start_a_project_in_their_own_way(string setting, string value)
+    public void The_prebuilt_assembly_is_not_used_under_dotnet_watch_or_an_IDE(string setting, string value)
     {
         Assert.Equal(1, ChangesOf(""));
         Assert.Equal(0, ChangesOf($"--{setting}={value}"));
@@ -50,7 +50,7 @@ public sealed class BuiltProgramTests : IDisposable
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
-    /// <summary>How much is different about a project.</summary>
+    /// <summary>Counts the annotations that <see cref="BuiltProgram.AsBuilt"/> adds.</summary>
     private int ChangesOf(string flag)
     {
         var project = DistributedApplication.CreateBuilder([flag]).AddProject("app", Path.Combine(folder, "App", "App.csproj"));

@@ -3,7 +3,7 @@ using AspireElection.AppHost.Servers;
 
 namespace AspireElection.Topology.Tests;
 
-/// <summary>Whether an engine runs containers, in front of one that answers in many ways.</summary>
+/// <summary>Tests the container engine probe against a fake engine that fails in various ways.</summary>
 public sealed class ContainerEngineTests : IDisposable
 {
     private static readonly string[][] s_trials = [["example/redis:1", "--version"], ["example/postgres:1", "--version"]];
@@ -16,7 +16,7 @@ public sealed class ContainerEngineTests : IDisposable
     [InlineData("run) echo 'operation not permitted' >&2; exit 126 ;;", "run failed: operation not permitted")]
     [InlineData("run) exit 3 ;;", "run failed: exit code 3")]
     [InlineData("run) case $* in *postgres*) echo 'no space left on device' >&2; exit 1 ;; esac ;;", "run failed: no space left on device")]
-    public async Task An_engine_that_answers_and_runs_nothing_is_told_by_its_own_error(string answers, string expected)
+    public async Task A_failing_engine_command_is_reported_with_the_error_of_the_engine(string answers, string expected)
     {
         var engine = engines.Add("docker", answers);
         Assert.Equal($"{engine} {expected}", await new ContainerEngine(engine).TryAsync(s_trials, said));
@@ -26,7 +26,7 @@ public sealed class ContainerEngineTests : IDisposable
     [InlineData("info")]
     [InlineData("pull")]
     [InlineData("run")]
-    public async Task An_engine_that_hangs_is_given_up(string command)
+    public async Task An_engine_command_that_hangs_times_out(string command)
     {
         var engine = engines.Add("docker", $"{command}) sleep 60 ;; image) exit 1 ;;");
         // Only the command that hangs gets the short timeout: the others must succeed on a busy machine.
@@ -35,23 +35,23 @@ public sealed class ContainerEngineTests : IDisposable
         var problem = await new ContainerEngine(engine) { AnswerLimit = LimitOf("info"), FetchLimit = LimitOf("pull"), RunLimit = LimitOf("run") }
             .TryAsync(s_trials, said);
 
-        Assert.Equal($"{engine} {command} took longer than 2 s", problem);
+        Assert.Equal($"{engine} {command} timed out after 2 s", problem);
         Assert.Equal(command == "run", engines.CallsOf("docker").Any(c => c.StartsWith("rm --force aspire-election-trial-", StringComparison.Ordinal)));
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"{watch.Elapsed}");
     }
 
     [Fact]
-    public async Task Only_a_missing_image_is_fetched_and_that_is_said()
+    public async Task Only_missing_images_are_pulled_and_each_pull_is_announced()
     {
         var engine = engines.Add("docker", "image) [ \"$3\" = example/redis:1 ] || exit 1 ;;");
 
         Assert.Null(await new ContainerEngine(engine).TryAsync(s_trials, said));
-        Assert.Equal($"{engine} fetches example/postgres:1, which takes minutes on a slow line{Environment.NewLine}", said.ToString());
+        Assert.Equal($"{engine} is pulling example/postgres:1, which can take minutes on a slow connection{Environment.NewLine}", said.ToString());
         Assert.Equal("pull example/postgres:1", Assert.Single(engines.CallsOf("docker"), c => c.StartsWith("pull", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public async Task An_engine_that_is_not_there_is_none()
+    public async Task A_missing_engine_is_reported_as_not_installed()
     {
         var engine = new ContainerEngine("no-such-engine");
 

@@ -3,11 +3,14 @@ using System.Text.Json;
 
 namespace AspireElection.Topology.Tests;
 
-/// <summary>Asks the real Aspire dashboard what the workers have sent it. In each run Dashboard.Tests looks at the same in a browser.</summary>
+/// <summary>
+/// Queries the real Aspire dashboard for the workers' telemetry. Dashboard.Tests checks the same data in a browser in
+/// every run.
+/// </summary>
 public sealed class DashboardTelemetryTests
 {
     [Fact, FullTier]
-    public async Task The_dashboard_has_logs_traces_and_metrics_of_every_worker()
+    public async Task The_Aspire_dashboard_has_logs_traces_and_metrics_of_every_worker()
     {
         var open = new Dictionary<string, string> { ["ASPIRE_DASHBOARD_UNSECURED_ALLOW_ANONYMOUS"] = "true", ["ASPIRE_DASHBOARD_API_ENABLED"] = "true" };
         using var host = new AppHostProcess(open, "--store", "redis");
@@ -28,9 +31,9 @@ public sealed class DashboardTelemetryTests
         await host.WaitForExitAsync(TimeSpan.FromSeconds(15));
     }
 
-    /// <summary>A follower does little that would be a trace until someone asks it something.</summary>
+    /// <summary>Sends a request to each replica, because an idle follower produces few traces.</summary>
     private static Task<string> VisitEachReplicaAsync(HttpClient http, Uri worker) =>
-        Wait.UntilAsync<string>("three members that answer", TimeSpan.FromSeconds(60), async () =>
+        Wait.UntilAsync<string>("three members that respond", TimeSpan.FromSeconds(60), async () =>
         {
             var view = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(worker, "/election")))![0];
             foreach (var member in view.Members) await http.GetStringAsync(new Uri(new Uri(member.Address!), "/"));

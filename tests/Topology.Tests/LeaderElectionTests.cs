@@ -19,7 +19,8 @@ public sealed class LeaderElectionTests
 
         await topology.KillAsync(leader);
 
-        // The AppHost restarts the worker. If failover takes a full lease duration, the new incarnation can win under the same node ID.
+        // The AppHost restarts the worker. If failover takes a full lease duration, the new incarnation can win under
+        // the same node ID.
         var after = await topology.AgreeAsync(replicas: 3, afterTerm: leader.Term);
         var successor = Assert.Single(after, v => v.IsLeader);
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
@@ -28,12 +29,12 @@ public sealed class LeaderElectionTests
     }
 
     [Fact, FullTier]
-    public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop_on_etcd() => ElectMigrateAndStopAsync("etcd");
+    public Task On_etcd_three_replicas_migrate_once_and_change_leader_after_a_resign_and_a_stop() => ElectMigrateAndStopAsync("etcd");
 
     [Theory, IntegrationTier]
     [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
-    public Task Three_replicas_elect_one_leader_and_migrate_once_and_another_leads_after_a_resign_and_a_stop(string store) => ElectMigrateAndStopAsync(store);
+    public Task Three_replicas_migrate_once_and_change_leader_after_a_resign_and_a_stop(string store) => ElectMigrateAndStopAsync(store);
 
     private static async Task ElectMigrateAndStopAsync(string store)
     {
@@ -57,7 +58,7 @@ public sealed class LeaderElectionTests
     }
 
     [Fact, FullTier]
-    public async Task Replicas_without_a_server_elect_among_themselves_and_a_killed_one_comes_back_as_the_peer_that_it_was()
+    public async Task Quorum_replicas_elect_a_leader_and_a_killed_replica_rejoins_as_the_same_peer()
     {
         AppHostProcess.SkipUnlessLinux();
         await using var topology = await RunningTopology.StartAsync("--store", "quorum");
@@ -65,21 +66,22 @@ public sealed class LeaderElectionTests
         var leader = before.Single(v => v.IsLeader);
         Assert.All(before, v => Assert.Equal("quorum", v.Store));
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
-        // The peer is the replica of that name.
+        // Each peer runs in the replica with the same name.
         Assert.All(before, v => Assert.Equal(
             $"service.instance.id={v.NodeId["worker-".Length..]}", LinuxProcess.VariableOf(ProcessesOf(v), "OTEL_RESOURCE_ATTRIBUTES")));
-        Assert.All(await topology.JobsAsync(before[0], "jobs are told", all => all.Any(j => j.Job == "migrations" && j.State.StartsWith("skipped", StringComparison.Ordinal))),
+        Assert.All(await topology.JobsAsync(before[0], "the migrations job is reported as skipped", all => all.Any(j => j.Job == "migrations" && j.State.StartsWith("skipped", StringComparison.Ordinal))),
             j => Assert.Null(j.LastError));
 
         LinuxProcess.Send(ProcessesOf(leader), Signal.Kill);
-        // It may be back before anybody looks; it neither votes nor stands for a lease then, so another one leads.
+        // The replica may restart before the next poll. It then neither votes nor campaigns for one lease duration, so
+        // another replica becomes leader.
         var restarted = await topology.AgreeAsync(replicas: 3, afterTerm: leader.Term);
         Assert.NotEqual(leader.NodeId, restarted.Single(v => v.IsLeader).NodeId);
         Assert.Contains(restarted, v => v.NodeId == leader.NodeId);
     }
 
     [Fact, FullTier]
-    public async Task An_exited_worker_is_started_again_after_five_seconds()
+    public async Task An_exited_worker_is_restarted_after_five_seconds()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");
         var victim = (await topology.AgreeAsync(replicas: 3)).First(v => !v.IsLeader);
@@ -95,7 +97,9 @@ public sealed class LeaderElectionTests
         await topology.AgreeAsync(replicas: 3);
     }
 
-    /// <summary>By the address of the replica: other topologies of this machine have one of the same name.</summary>
+    /// <summary>
+    /// Finds a replica's processes by its address, because other topologies on this machine use the same names.
+    /// </summary>
     private static IReadOnlyList<int> ProcessesOf(ElectionView replica)
     {
         var address = new Uri(replica.Members.Single(m => m.InstanceId == replica.InstanceId).Address!);
@@ -104,11 +108,14 @@ public sealed class LeaderElectionTests
 
     private static Task<ResourceEvent> WaitForStateAsync(RunningTopology topology, string id, Func<string, bool> wanted) =>
         topology.Application.ResourceNotifications
-            // By the name of them all: Aspire knows no replica by its id here.
+            // Wait on the resource name, because this method does not accept a replica's ID.
             .WaitForResourceAsync("worker", e => e.ResourceId == id && e.Snapshot.State?.Text is { } state && wanted(state))
             .WaitAsync(TimeSpan.FromSeconds(60));
 
-    /// <summary>What the database says was applied, and by which term; each replica must report one run in the whole cluster.</summary>
+    /// <summary>
+    /// Returns the applied migrations and their terms from the database, and asserts that each replica reports one run
+    /// in the whole cluster.
+    /// </summary>
     private static async Task<string[]> MigrationsAsync(RunningTopology topology, IReadOnlyList<ElectionView> replicas)
     {
         foreach (var replica in replicas)

@@ -3,12 +3,14 @@ using AspireElection.Tests.Machine;
 
 namespace AspireElection.Topology.Tests;
 
-/// <summary>Runs a topology on local server processes, because a container engine would have to download images.</summary>
+/// <summary>
+/// Runs a topology on local server processes, because a container engine would have to download images.
+/// </summary>
 internal static class MachineServers
 {
     /// <summary>
-    /// Appends <c>--servers local</c> if the AppHost's arguments name a store that needs a server and do not say where it runs.
-    /// Skips the current test if the servers are unavailable.
+    /// Appends <c>--servers local</c> if the AppHost's arguments name a store that needs a server and do not say where
+    /// it runs. Skips the current test if the servers are unavailable.
     /// </summary>
     public static string[] Prefer(string[] args)
     {

@@ -3,7 +3,9 @@ using AspireElection.Resources;
 
 namespace AspireElection.Topology.Tests;
 
-/// <summary>What the commands of a replica send to the address that the store names, and for how long they pause.</summary>
+/// <summary>
+/// Tests what a replica's commands send to the address recorded in the store, and how long a pause lasts.
+/// </summary>
 public sealed class ReplicaDrillTests
 {
     private const string Token = "the workers' own token";
@@ -15,7 +17,7 @@ public sealed class ReplicaDrillTests
     [InlineData("""[{"election":"another","nodeId":"n1","instanceId":"aaaaaaaa"}]""", "answers another than n1: nothing was sent")]
     [InlineData("[null]", "answers another than n1: nothing was sent")]
     [InlineData("Welcome!", "is no worker: nothing was sent")]
-    public async Task A_port_that_somebody_else_has_by_now_is_asked_for_nothing(string answer, string problem)
+    public async Task No_command_is_sent_when_another_process_now_listens_on_the_port_of_the_replica(string answer, string problem)
     {
         using var port = Replica(answer);
         Assert.EndsWith(problem, await ResignAsync(port), StringComparison.Ordinal);
@@ -24,7 +26,7 @@ public sealed class ReplicaDrillTests
     }
 
     [Fact]
-    public async Task The_replica_itself_is_shown_that_its_token_is_known_and_is_not_told_it()
+    public async Task A_command_carries_a_proof_of_the_token_but_not_the_token_itself()
     {
         const string number = "0123456789abcdef0123456789abcdef";
         using var port = Replica(Itself, number);
@@ -36,7 +38,7 @@ public sealed class ReplicaDrillTests
     }
 
     [Fact]
-    public async Task A_replica_that_wants_the_token_itself_is_told_nothing()
+    public async Task No_command_is_sent_to_a_replica_that_does_not_support_token_proofs()
     {
         using var port = Replica(Itself);
         Assert.Equal("n1 is of an older version, or has no token: update it", await ResignAsync(port));
@@ -52,7 +54,7 @@ public sealed class ReplicaDrillTests
     [InlineData("2500ms", 5)]
     [InlineData("20s", 30)]
     [InlineData("00:02:00", 180)]
-    public void A_pause_outlives_the_lease_that_the_workers_have(string? lease, int seconds)
+    public void A_pause_lasts_longer_than_the_lease_duration_of_the_workers(string? lease, int seconds)
     {
         var pause = PausedRenewals.Of(lease);
         Assert.Equal($"pause?for={seconds}s", pause.Drill);
@@ -60,7 +62,7 @@ public sealed class ReplicaDrillTests
     }
 
     [Fact]
-    public void A_lease_that_no_pause_outlives_is_said()
+    public void The_pause_description_says_so_when_the_lease_outlasts_the_maximum_pause()
     {
         var pause = PausedRenewals.Of("10m");
         Assert.Equal("pause?for=300s", pause.Drill);
@@ -73,7 +75,9 @@ public sealed class ReplicaDrillTests
         return new WorkersElection("e", null, [replica]).DrillAsync(replica, "resign", Token, CancellationToken.None);
     }
 
-    /// <summary>Answers each GET alike, and takes each POST.</summary>
+    /// <summary>
+    /// Starts a fake replica that returns the given status and nonce for GET requests and accepts every POST.
+    /// </summary>
     private static AnsweringPort Replica(string about, string number = "") => new(heard => heard.StartsWith("GET ", StringComparison.Ordinal)
         ? AnsweringPort.Http("200 OK", heard.Contains("/number ", StringComparison.Ordinal) ? number : about)
         : AnsweringPort.Http("202 Accepted"));

@@ -5,7 +5,7 @@ namespace AspireElection.Topology.Tests;
 public sealed class ReplicaNamesTests
 {
     [Fact]
-    public void This_version_of_Aspire_takes_names_for_replicas() => Assert.True(
+    public void This_version_of_Aspire_supports_naming_replicas() => Assert.True(
         ReplicaNames.Instances("worker", replicas: 3) is not null,
-        "Aspire keeps the names of replicas in another way: until ReplicaNames knows it, they are called worker- and eight letters");
+        "Aspire changed how it stores replica names. Until ReplicaNames is updated, replicas are named 'worker-' plus eight letters.");
 }

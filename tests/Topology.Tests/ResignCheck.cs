@@ -1,9 +1,11 @@
 namespace AspireElection.Topology.Tests;
 
-/// <summary>What Aspire's resource page shows of the election, and may do to it.</summary>
+/// <summary>Checks the election's properties and commands on the Aspire dashboard's resource page.</summary>
 internal static class ResignCheck
 {
-    /// <summary>Resign moves the seat from the very replica, and both show their new role.</summary>
+    /// <summary>
+    /// Checks that the resign command moves the leadership to another replica, and that both show their new roles.
+    /// </summary>
     public static async Task CheckAsync(RunningTopology topology)
     {
         var before = await topology.AgreeAsync(replicas: 3);
@@ -33,16 +35,16 @@ internal static class ResignCheck
 
     private static Task<ResourceEvent> ShowsAsync(RunningTopology topology, ElectionView replica, string role, long term) =>
         topology.Application.ResourceNotifications.WaitForResourceAsync(
-            // By the name of them all: Aspire knows no replica by its id here.
+            // Wait on the resource name, because this method does not accept a replica's ID.
             "worker",
             e => e.ResourceId == replica.NodeId && ValueOf(e, "election.role") == role && ValueOf(e, "election.term") == $"{term}"
-                // Only a leader can be told to resign, and only once Aspire has found it healthy.
+                // The resign command is enabled only for a leader, and only after Aspire has found it healthy.
                 && StateOf(e, "resign") == (role == "leader" ? ResourceCommandState.Enabled : ResourceCommandState.Disabled)).WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(30)));
 
     private static ResourceCommandState StateOf(ResourceEvent change, string command) =>
         change.Snapshot.Commands.Single(c => c.Name == command).State;
 
-    /// <summary>The text of the link to the replica itself.</summary>
+    /// <summary>Returns the display text of the replica's own URL.</summary>
     private static string LinkOf(ResourceEvent change) => change.Snapshot.Urls.Single(u => u.Name is null).DisplayProperties.DisplayName;
 
     private static string? ValueOf(ResourceEvent change, string property) =>

@@ -5,14 +5,22 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Topology.Tests;
 
-/// <summary>The whole AppHost, started through Aspire's testing builder: no dashboard, random ports.</summary>
+/// <summary>
+/// Runs the whole AppHost through Aspire's testing builder, with random ports and no Aspire dashboard.
+/// </summary>
 internal sealed partial class RunningTopology : IAsyncDisposable
 {
-    /// <summary>Aspire takes a request for a replica that does not listen yet, and leaves it without an answer.</summary>
+    /// <summary>
+    /// The timeout is short, because Aspire's proxy accepts a request for a replica that is not listening yet and never
+    /// responds.
+    /// </summary>
     private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
     private readonly Uri shared;
 
-    /// <summary>Killed incarnations remain members until they time out, and on Windows each connection attempt to one takes seconds.</summary>
+    /// <summary>
+    /// Killed incarnations remain members until they time out, and on Windows each connection attempt to one takes
+    /// seconds.
+    /// </summary>
     private readonly HashSet<string> killed = [];
 
     private RunningTopology(DistributedApplication application)
@@ -26,7 +34,8 @@ internal sealed partial class RunningTopology : IAsyncDisposable
 
     public static async Task<RunningTopology> StartAsync(params string[] args)
     {
-        // The version check would query the package feed. Finding the servers can download them, which has a separate timeout.
+        // The version check would query the package feed. Finding the servers can download them, which has a separate
+        // timeout.
         args = [.. MachineServers.Prefer(args), "--ASPIRE_VERSION_CHECK_DISABLED=true"];
         using var limit = new CancellationTokenSource(Wait.Startup);
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(args, limit.Token);
@@ -43,7 +52,10 @@ internal sealed partial class RunningTopology : IAsyncDisposable
         }
     }
 
-    /// <summary>The view of each live replica, once there are so many, all agree on one leader of a term above the given one, and each lists itself.</summary>
+    /// <summary>
+    /// Waits until the given number of replicas are running, each lists itself as a member, and all agree on one leader
+    /// with a term above <paramref name="afterTerm"/>. Returns each replica's view.
+    /// </summary>
     public Task<IReadOnlyList<ElectionView>> AgreeAsync(int replicas, long afterTerm = 0) =>
         Wait.UntilAsync<IReadOnlyList<ElectionView>>($"{replicas} replicas agree on one leader after term {afterTerm}", Wait.Startup, async () =>
         {
@@ -115,7 +127,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
             }
             catch (HttpRequestException)
             {
-                // A member that has just died is still listed; it has no view.
+                // A member that has just died is still listed, but does not respond.
             }
         }
 

@@ -1,18 +1,23 @@
 namespace AspireElection.Topology.Tests;
 
-/// <summary>A folder with commands in the place of programs such as <c>docker</c>, which answer as a test wants it.</summary>
+/// <summary>
+/// A folder of shell scripts that replace executables such as <c>docker</c> and behave as a test specifies.
+/// </summary>
 internal sealed class StandInPrograms : IDisposable
 {
     private readonly string folder = OperatingSystem.IsWindows()
-        ? throw Xunit.Sdk.SkipException.ForSkip("The stand-ins for programs are scripts of /bin/sh")
+        ? throw Xunit.Sdk.SkipException.ForSkip("The fake executables are shell scripts that need /bin/sh.")
         : Directory.CreateTempSubdirectory("election-engine-").FullName;
 
-    /// <summary>A PATH that has them first.</summary>
+    /// <summary>A PATH value in which the fake executables come first.</summary>
     public string Path => $"{folder}:{Environment.GetEnvironmentVariable("PATH")}";
 
-    /// <param name="program">Its name.</param>
-    /// <param name="answers">A branch of the shell's <c>case</c> for each command that does not succeed at once, such as <c>pull) exit 1 ;;</c>.</param>
-    /// <returns>Its path.</returns>
+    /// <summary>Adds a fake executable.</summary>
+    /// <param name="program">The executable's name.</param>
+    /// <param name="answers">
+    /// A shell <c>case</c> branch for each subcommand that must not simply succeed, such as <c>pull) exit 1 ;;</c>.
+    /// </param>
+    /// <returns>The path of the script.</returns>
     public string Add(string program, string answers)
     {
         var file = System.IO.Path.Combine(folder, program);
@@ -22,7 +27,7 @@ internal sealed class StandInPrograms : IDisposable
         return file;
     }
 
-    /// <summary>What it was asked.</summary>
+    /// <summary>Returns the arguments of each call to the fake executable.</summary>
     public string[] CallsOf(string program) => File.ReadAllLines(System.IO.Path.Combine(folder, $"{program}.calls"));
 
     public void Dispose() => Directory.Delete(folder, recursive: true);

@@ -1,6 +1,6 @@
 namespace AspireElection.Topology.Tests;
 
-/// <summary>What a worker answers on <c>/election</c>, as far as these tests ask.</summary>
+/// <summary>The fields of a worker's <c>/election</c> response that these tests use.</summary>
 internal sealed record ElectionView(
     string Election, string Store, string NodeId, string InstanceId, string Role, long Term, bool IsLeader, LeaderView? Leader, MemberView[] Members);
 
@@ -8,5 +8,5 @@ internal sealed record LeaderView(string NodeId, string? Address, long Term, Dat
 
 internal sealed record MemberView(string NodeId, string InstanceId, string? Address, string Role);
 
-/// <summary>What a worker answers on <c>/jobs</c>, as far as these tests ask.</summary>
+/// <summary>The fields of a worker's <c>/jobs</c> response that these tests use.</summary>
 internal sealed record JobView(string Job, string State, long LastTerm, string? LastNode, string? LastError, long Runs);

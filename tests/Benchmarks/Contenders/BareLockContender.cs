@@ -2,7 +2,10 @@ using Npgsql;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>Advisory locks of PostgreSQL and nothing else, all in one statement of one open session: the least that an election there can take.</summary>
+/// <summary>
+/// Acquires plain PostgreSQL advisory locks in one statement on an open session. This is the lower bound for an
+/// election on PostgreSQL.
+/// </summary>
 internal sealed class BareLockContender(NpgsqlConnection session, string seat, int seats) : WaitingContender
 {
     public override Task ResignAsync() => ExecuteAsync("SELECT pg_advisory_unlock_all()");

@@ -16,14 +16,19 @@ using StackExchange.Redis;
 namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>
-/// <c>stand KIND STORE SEAT SEATS NODE</c>: who stands for some seats, in a process of its own. It takes orders on standard input
-/// (<c>stand</c>, <c>resign</c>, <c>collect</c>) and ends with it, so that a benchmark that was killed leaves nobody behind.
+/// Implements <c>stand KIND STORE NAME COUNT NODE</c>, a child process that campaigns in one or more elections.
 /// </summary>
+/// <remarks>
+/// It reads commands from standard input (<c>stand</c> to campaign, <c>resign</c>, <c>collect</c>) and exits when the
+/// input closes, so a killed benchmark leaves no processes behind.
+/// </remarks>
 internal static class ContenderCommand
 {
     public const string Word = "stand";
 
-    /// <summary>The connection string: it holds a password, which arguments must not.</summary>
+    /// <summary>
+    /// The environment variable for the connection string, whose password must not appear in the arguments.
+    /// </summary>
     public const string Connection = "STAND_CONNECTION";
 
     /// <summary>The node whose requests are counted.</summary>
@@ -33,15 +38,17 @@ internal static class ContenderCommand
     public const string Resigned = "resigned";
     public const string Collected = "collected";
 
-    /// <summary>On the main thread: waiting for orders must not take one of the pool's few from the contenders.</summary>
+    /// <summary>
+    /// Runs on the main thread, so that waiting for commands does not occupy one of the few pool threads.
+    /// </summary>
     public static void Run(string[] arguments) => Obey(ContendersAsync(arguments).GetAwaiter().GetResult());
 
     private static async Task<List<IContender>> ContendersAsync(string[] arguments)
     {
         if (arguments is not [var kind, var store, var name, var seats, var node])
-            throw new ArgumentException("stand takes: KIND STORE SEAT SEATS NODE");
+            throw new ArgumentException("Usage: stand KIND STORE NAME COUNT NODE");
         var connection = Environment.GetEnvironmentVariable(Connection)
-            ?? throw new ArgumentException($"{Connection} is not set; it holds the connection string of the store");
+            ?? throw new ArgumentException($"{Connection} is not set; set it to the store's connection string");
         List<IContender> contenders = kind == "bare-lock"
             ? [new BareLockContender(await NpgsqlDataSource.Create(connection).OpenConnectionAsync(), name, Whole(seats))]
             : [.. Enumerable.Range(0, Whole(seats)).Select(i => $"{name}-{i}").Select(await ConnectAsync(kind, store, connection, node, Elector.Lease))];
@@ -51,14 +58,14 @@ internal static class ContenderCommand
 
     private static void Obey(List<IContender> contenders)
     {
-        // What is compiled with the first stamp must not be a part of what is measured.
+        // Read the clock once, so that JIT compilation is not part of the first measurement.
         _ = Stamps.Now;
         while (Console.ReadLine() is { } order)
         {
             switch (order)
             {
                 case "stand":
-                    // Few at a time: who shares connections finds one that is there already.
+                    // Start in small batches, so that contenders that share connections can reuse an existing one.
                     foreach (var some in contenders.Chunk(Math.Max(10, contenders.Count / 100)))
                         Task.WhenAll(some.Select(s => s.StandAsync())).GetAwaiter().GetResult();
                     Console.WriteLine(Stands);
@@ -73,11 +80,14 @@ internal static class ContenderCommand
             }
         }
 
-        // Its server may be gone as well: an orderly end would wait for that.
+        // Exit immediately. The server may have stopped too, and a graceful shutdown would wait for it.
         Environment.Exit(0);
     }
 
-    /// <summary>Who stands for a seat; all seats share one connection where that is how it is used.</summary>
+    /// <summary>
+    /// Returns a factory that creates the contender for an election. All elections share one connection if that is the
+    /// library's normal usage.
+    /// </summary>
     private static async Task<Func<string, IContender>> ConnectAsync(string kind, string store, string connection, string node, TimeSpan lease)
     {
         switch (kind, store)
@@ -90,21 +100,22 @@ internal static class ContenderCommand
                 return seat => new ElectionContender(seats, seat, node, lease) { SeesDead = kind == "neighbour", SeesDisconnected = kind == "connected" };
             case ("leader-elector", Names.Kubernetes):
                 var settings = k8s.KubernetesClientConfiguration.BuildConfigFromConfigFile(connection);
-                // What HTTP/2 sends besides would count as a second request.
+                // HTTP/2 control frames would be counted as additional requests.
                 settings.DisableHttp2 = node == CountedNode;
                 var client = new k8s.Kubernetes(settings);
                 return seat => new KubernetesClientContender(client, seat, node, lease);
             case ("lock", Names.Postgres):
                 return seat => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(seat, allowHashing: true), connection), isTold: false);
             case ("told-lock", Names.Postgres):
-                // Its session is always busy: else the server would see after up to a minute that the process is gone.
+                // The monitored session is always busy. Without this setting, the server would need up to a minute to
+                // notice that the process has exited.
                 var watched = $"{connection};Options=-c client_connection_check_interval=100";
                 return seat => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(seat, allowHashing: true), watched), isTold: true);
             case ("lock", Names.Redis):
                 var database = (await ConnectionMultiplexer.ConnectAsync(connection)).GetDatabase();
                 return seat => new DistributedLockContender(new RedisDistributedLock(seat, database, options => options.Expiry(lease)), isTold: true);
             case ("redlock", Names.Redis):
-                // Each renewal blocks a thread of the pool, and the client needs one more to read the answer.
+                // Each renewal blocks a pool thread, and the client needs another one to read the response.
                 ThreadPool.SetMinThreads(2 * Names.ManyOn(store), 1);
                 var locks = RedLockFactory.Create([await ConnectionMultiplexer.ConnectAsync(connection)]);
                 return seat => new RedLockContender(locks, seat, lease);
@@ -115,7 +126,7 @@ internal static class ContenderCommand
             case ("hangfire", _):
                 return seat => new HangfireContender(connection, lease);
             default:
-                throw new ArgumentException($"stand knows no {kind} {store}");
+                throw new ArgumentException($"Unknown contender '{kind}' for store '{store}'.");
         }
     }
 
@@ -127,7 +138,7 @@ internal static class ContenderCommand
         Names.Kubernetes => new KubernetesStore(KubernetesOptions.Read(connection)),
         Names.Quorum => await VotingPeer.OpenAsync(node, connection),
         Names.Files => new FileStore(connection, BootClock.Instance),
-        _ => throw new ArgumentException($"stand knows no store '{store}'"),
+        _ => throw new ArgumentException($"Unknown store '{store}'."),
     };
 
     private static int Whole(string text) => int.Parse(text, CultureInfo.InvariantCulture);

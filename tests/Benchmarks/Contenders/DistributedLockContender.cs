@@ -2,9 +2,11 @@ using Medallion.Threading;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>Whoever holds a lock of DistributedLock leads.</summary>
+/// <summary>A contender that leads while it holds a DistributedLock lock.</summary>
 /// <param name="seat">The lock.</param>
-/// <param name="isTold">Whether the leader wants to know when it has lost the lock, for which the library has to look after it.</param>
+/// <param name="isTold">
+/// Whether the leader is notified when it loses the lock, which makes the library monitor the lock.
+/// </param>
 internal sealed class DistributedLockContender(IDistributedLock seat, bool isTold) : WaitingContender
 {
     private IDistributedSynchronizationHandle? _held;
@@ -19,7 +21,10 @@ internal sealed class DistributedLockContender(IDistributedLock seat, bool isTol
             _ = WatchAsync(held);
     }
 
-    /// <summary>Once all locks are taken: a session that is watched is busy, and each further lock would have to interrupt it.</summary>
+    /// <summary>
+    /// Starts monitoring once all locks are acquired. A monitored session is busy, and each further acquisition would
+    /// have to interrupt it.
+    /// </summary>
     private static async Task WatchAsync(IDistributedSynchronizationHandle held)
     {
         await Stamps.HasLedAll;

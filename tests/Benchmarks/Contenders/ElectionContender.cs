@@ -1,18 +1,18 @@
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>A candidate of the library with a callback and nothing else: no web server, no jobs, no history.</summary>
+/// <summary>A candidate of this library with only a callback: no web server, jobs or history.</summary>
 /// <remarks>
-/// Who resigned stands back for a lease; instead of that wait each round has a candidate of its own, as if the service
-/// had been started again.
+/// A candidate that resigned does not campaign for one lease duration. To avoid that wait, each round creates a new
+/// candidate, as if the service had restarted.
 /// </remarks>
 internal sealed class ElectionContender(IElectionStore store, string seat, string node, TimeSpan lease) : IContender
 {
     private Candidate? _candidate;
 
-    /// <summary>Sees that the process of the leader is gone, as on one machine.</summary>
+    /// <summary>Whether to fail over when the leader's process on the same machine exits.</summary>
     public bool SeesDead { get; init; }
 
-    /// <summary>Asks the server whether the leader is still connected.</summary>
+    /// <summary>Whether to fail over when the server reports that the leader has disconnected.</summary>
     public bool SeesDisconnected { get; init; }
 
     public async Task StandAsync()
@@ -32,7 +32,9 @@ internal sealed class ElectionContender(IElectionStore store, string seat, strin
         await UntilInLineAsync(_candidate);
     }
 
-    /// <summary>Who resigns must find it on the list, or takes the seat again.</summary>
+    /// <summary>
+    /// Waits until the candidate is registered. A resigning leader that finds no other candidate reacquires the lease.
+    /// </summary>
     public static async Task UntilInLineAsync(Candidate candidate)
     {
         while (candidate.Leader is null || candidate.Snapshot().StoreRoundTrip is null)

@@ -3,7 +3,10 @@ using StackExchange.Redis;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>What <c>dotnet new web</c> makes; with an unused client of Redis where a server is named. It ends with its standard input.</summary>
+/// <summary>
+/// The <c>dotnet new web</c> template, with an idle Redis client if a connection string is set. It exits when its
+/// standard input closes.
+/// </summary>
 internal static class EmptyWebApplication
 {
     public const string Word = "web";

@@ -3,9 +3,9 @@ using Hangfire.PostgreSql;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>A server of Hangfire on PostgreSQL; whoever runs the one job leads.</summary>
-/// <param name="connection">The database.</param>
-/// <param name="lease">After how long a job that nobody has looked after is free again.</param>
+/// <summary>A Hangfire server on PostgreSQL. The server that runs the single job is the leader.</summary>
+/// <param name="connection">The database's connection string.</param>
+/// <param name="lease">How long until an abandoned job becomes available to other servers.</param>
 internal sealed class HangfireContender(string connection, TimeSpan lease) : IContender
 {
     private readonly PostgreSqlStorage _storage = new(
@@ -35,7 +35,7 @@ internal sealed class HangfireContender(string connection, TimeSpan lease) : ICo
         return _server.WaitForShutdownAsync(CancellationToken.None);
     }
 
-    /// <summary>Public, because Hangfire calls nothing else.</summary>
+    /// <summary>The job. It is public because Hangfire invokes only public methods.</summary>
     public static async Task LeadAsync(CancellationToken stopping)
     {
         Stamps.SayLeads();

@@ -1,11 +1,16 @@
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>Who stands in line for a seat: a candidate of the library, or what people elect with instead. It ends with its process.</summary>
+/// <summary>
+/// A participant in a benchmarked election: a candidate of this library or one of the alternatives. It lives until its
+/// process exits.
+/// </summary>
 internal interface IContender
 {
-    /// <summary>Lines up, or takes the seat where nobody has it; returns when it stands in the line or leads.</summary>
+    /// <summary>
+    /// Acquires the leadership if it is free, and otherwise joins the queue. Returns once it leads or waits.
+    /// </summary>
     Task StandAsync();
 
-    /// <summary>Gives the seat to who waits, and does not line up again by itself.</summary>
+    /// <summary>Hands the leadership to a waiting contender, and does not campaign again automatically.</summary>
     Task ResignAsync();
 }

@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>A host of the library with one job on PostgreSQL.</summary>
+/// <summary>A host that runs one leader job of this library on PostgreSQL.</summary>
 internal sealed class JobContender(NpgsqlDataSource database, string seat, TimeSpan lease) : IContender
 {
     private IHost? _host;
@@ -22,7 +22,8 @@ internal sealed class JobContender(NpgsqlDataSource database, string seat, TimeS
         {
             options.NodeId = Guid.NewGuid().ToString("N");
             options.LeaseDuration = lease;
-            // As on another machine, and as cold as the others.
+            // Behave as if the leader were on another machine, and skip the warm-up, which the alternatives do not
+            // have.
             options.ReplacesDeadAtOnce = options.Rehearses = false;
         }).UsePostgres().AddLeaderJob<Lead>();
         _host = builder.Build();

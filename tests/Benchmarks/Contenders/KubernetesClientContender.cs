@@ -4,7 +4,7 @@ using k8s.LeaderElection.ResourceLock;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>The elector that comes with KubernetesClient, with the lease of a candidate of the library.</summary>
+/// <summary>KubernetesClient's leader elector, configured with the same lease duration as this library.</summary>
 internal sealed class KubernetesClientContender(IKubernetes client, string seat, string node, TimeSpan lease) : IContender
 {
     private const int MostTries = 10;
@@ -28,14 +28,14 @@ internal sealed class KubernetesClientContender(IKubernetes client, string seat,
             await Task.Delay(TimeSpan.FromMilliseconds(10));
     }
 
-    /// <summary>It has no way to give the Lease back.</summary>
+    /// <summary>Stops the elector, which cannot release the Lease.</summary>
     public async Task ResignAsync()
     {
         await _standing.CancelAsync();
         await _running;
     }
 
-    /// <summary>A request that fails, or a loss, ends the elector: it is started again.</summary>
+    /// <summary>Restarts the elector, which stops when a request fails or it loses the leadership.</summary>
     private static async Task RunAsync(LeaderElector elector, CancellationToken standing)
     {
         for (var tries = 0; tries < MostTries && !standing.IsCancellationRequested; tries++)

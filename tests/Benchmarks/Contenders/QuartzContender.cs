@@ -2,14 +2,16 @@ using Quartz;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>A node of a Quartz cluster on PostgreSQL; whoever runs the one job leads.</summary>
-/// <param name="connection">The database.</param>
-/// <param name="lease">After how long a silent node counts as dead.</param>
+/// <summary>A node of a Quartz cluster on PostgreSQL. The node that runs the single job is the leader.</summary>
+/// <param name="connection">The database's connection string.</param>
+/// <param name="lease">How long until an unresponsive node is considered dead.</param>
 internal sealed class QuartzContender(string connection, TimeSpan lease) : IContender
 {
     private static readonly JobKey s_job = new("lead");
 
-    /// <summary>A dead node is noticed only at another's check-in: rare ones would add to the lease.</summary>
+    /// <summary>
+    /// A dead node is detected only when another node checks in, so a long interval would delay the failover.
+    /// </summary>
     private static readonly TimeSpan s_checkIn = TimeSpan.FromSeconds(1);
 
     private IScheduler? _scheduler;
@@ -19,7 +21,7 @@ internal sealed class QuartzContender(string connection, TimeSpan lease) : ICont
         _scheduler = await QuartzSchedulerBuilder.Create(quartz => quartz
             .ConfigureScheduler(options =>
             {
-                // When a job that was handed back is looked for.
+                // The polling interval for a job that another node released.
                 options.IdleWaitTime = TimeSpan.FromSeconds(1);
                 options.InstanceId = Guid.NewGuid().ToString("N");
                 options.ShutdownJobInterruption = ShutdownJobInterruption.Always;

@@ -2,7 +2,10 @@ using RedLockNet;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>Whoever holds a lock of RedLock.net leads; the others try again each second, as its documentation shows it.</summary>
+/// <summary>
+/// A contender that leads while it holds a RedLock.net lock. Followers retry every second, as in that library's
+/// documentation.
+/// </summary>
 internal sealed class RedLockContender(IDistributedLockFactory locks, string seat, TimeSpan lease) : WaitingContender
 {
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(1);

@@ -4,8 +4,8 @@ using AspireElection.Timing;
 namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>
-/// What a contender says of itself on standard output, with the time at which it was so: nanoseconds of a clock that all
-/// processes of the host share, so that neither a busy reader nor a slow pipe falsifies a duration.
+/// Writes a contender's events to standard output with timestamps. They are nanoseconds on a clock that all processes
+/// on the host share, so a busy reader or a slow pipe does not distort a duration.
 /// </summary>
 internal static class Stamps
 {
@@ -15,15 +15,17 @@ internal static class Stamps
     private static readonly TaskCompletionSource s_ledAll = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private static int s_led;
 
-    /// <summary>How many contenders the process has.</summary>
+    /// <summary>The number of contenders in this process.</summary>
     public static int Contenders { get; set; }
 
-    /// <summary>Ends when all of them have led.</summary>
+    /// <summary>Completes when every contender in this process has become leader.</summary>
     public static Task HasLedAll => s_ledAll.Task;
 
     public static long Now => BootClock.Instance.GetTimestamp();
 
-    /// <summary>A contender leads. The last one says it for all.</summary>
+    /// <summary>
+    /// Records that a contender became leader. The last contender to do so writes the event for all of them.
+    /// </summary>
     public static void SayLeads()
     {
         var at = Now;
@@ -33,7 +35,10 @@ internal static class Stamps
         s_ledAll.TrySetResult();
     }
 
-    /// <summary>Stamps the instant before the call and prints when the call has sent what it sends at once: printing takes time too.</summary>
+    /// <summary>
+    /// Takes the timestamp before resigning, but prints it only after the synchronous part of the call, so that
+    /// printing does not delay the request.
+    /// </summary>
     public static async Task ResignAsync(Func<Task> resign)
     {
         var at = Now;

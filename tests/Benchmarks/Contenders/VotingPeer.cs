@@ -7,13 +7,13 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>A peer of the quorum store with the web server that it cannot do without.</summary>
+/// <summary>Starts a quorum store peer and the web server that it requires.</summary>
 internal static class VotingPeer
 {
-    /// <summary>A secret of the benchmark's own processes.</summary>
+    /// <summary>The cluster key, which only the benchmark's processes use.</summary>
     private const string Key = "a key for benchmarks alone";
 
-    /// <param name="node">Which of the peers.</param>
+    /// <param name="node">The ID of this peer.</param>
     /// <param name="connection"><c>folder;a=http://host:port;b=…</c></param>
     public static async Task<QuorumStore> OpenAsync(string node, string connection)
     {

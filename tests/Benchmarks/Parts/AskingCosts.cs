@@ -5,7 +5,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>What a program pays for asking whether it leads, beside the bare read of the clock that any true answer needs.</summary>
+/// <summary>
+/// Measures the cost of reading <c>IsLeader</c>, compared with the clock read that any correct implementation needs.
+/// </summary>
 internal sealed class AskingCosts : IPart
 {
     private const string ClockRead = "a bare read of the clock";
@@ -22,14 +24,14 @@ internal sealed class AskingCosts : IPart
     {
         var clock = BootClock.Instance;
         await using var store = new InProcessStore(clock);
-        // Over a lease of minutes it has nothing else to do meanwhile.
+        // A long lease duration keeps the candidate idle during the measurement.
         await using var candidate = new Candidate("bench", store, new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromMinutes(10) });
         await candidate.UntilLeadingAsync();
         var (asked, read) = (new List<double>(), new List<double>());
         for (var round = -Rounds; round < Rounds; round++)
         {
             var (one, other) = (Nanoseconds(() => candidate.IsLeader ? 1 : 0), Nanoseconds(() => clock.GetTimestamp()));
-            // Before that it was compiled anew, for what is called often.
+            // Negative rounds are warm-up rounds, during which tiered compilation optimizes the hot code.
             if (round < 0)
                 continue;
             asked.Add(one);

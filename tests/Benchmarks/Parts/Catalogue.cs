@@ -2,10 +2,13 @@ using System.Globalization;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>All that can be measured.</summary>
+/// <summary>Lists all benchmark parts.</summary>
 internal static class Catalogue
 {
-    /// <summary>What takes milliseconds comes before the API server of Kubernetes is started, which is never at rest.</summary>
+    /// <summary>
+    /// The parts in run order. Those that measure milliseconds run before the Kubernetes API server starts, because it
+    /// is never idle.
+    /// </summary>
     public static IReadOnlyList<IPart> All { get; } =
     [
         new AskingCosts(),
@@ -18,7 +21,7 @@ internal static class Catalogue
         new ManyElections(),
     ];
 
-    /// <summary>Names the parts, and how long each takes.</summary>
+    /// <summary>Prints the name and estimated duration of each part.</summary>
     public static int Print(Options options)
     {
         var run = new Run(options.Quick, options.Rounds, new Servers());

@@ -4,7 +4,7 @@ using AspireElection.Benchmarks.Rounds;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>The leader resigns in order, and another one that waits leads.</summary>
+/// <summary>Measures the time from a leader's resignation until a waiting follower leads.</summary>
 internal sealed class HandOvers : IPart
 {
     private const int WarmUp = 4;
@@ -25,7 +25,7 @@ internal sealed class HandOvers : IPart
             return;
         }
 
-        // Store by store: dozens of idle processes would have their share of each millisecond.
+        // Measure one store at a time, because dozens of idle processes would distort millisecond timings.
         await told.ByTurnsAsync(Pairs([.. postgres, await Elector.BareLockAsync(run.Servers)]));
         await new Contest(run, TimeSpan.FromSeconds(50)) { WarmUp = WarmUp, Period = TimeSpan.FromSeconds(1) }.ByTurnsAsync(Pairs(redis));
         await new Contest(run, TimeSpan.FromSeconds(15)) { WarmUp = WarmUp }.ByTurnsAsync(Pairs(etcd, Elector.OnQuorum(run.Servers), Elector.OnFiles(run.Servers)));

@@ -1,20 +1,26 @@
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>One part of a run, such as the hand-overs.</summary>
+/// <summary>One part of a benchmark run, such as the handovers.</summary>
 internal interface IPart
 {
-    /// <summary>The word by which <c>--only</c> asks for it.</summary>
+    /// <summary>The name that selects this part in <c>--only</c>.</summary>
     string Name { get; }
 
-    /// <summary>Whether <c>--quick</c> measures it: only what has a peer, in a few seconds (<see cref="Run.Quick"/>).</summary>
+    /// <summary>
+    /// Whether <c>--quick</c> includes this part. It then measures only the figures that have a baseline, in a few
+    /// seconds (see <see cref="Run.Quick"/>).
+    /// </summary>
     bool IsQuick => false;
 
-    /// <summary>About how long it takes with the usual rounds, for the estimate of what is left; nothing is ended by it.</summary>
+    /// <summary>
+    /// Estimates the duration with the default number of rounds. It is used for progress only, not as a timeout.
+    /// </summary>
     TimeSpan Estimate(Run run);
 
     /// <summary>
-    /// Measures, and adds its figures to the run one by one: those that were added stay when a later one fails. A round that
-    /// fails is counted (<see cref="Report.Figure.Failed"/>); a whole part that fails is told, and the run goes on.
+    /// Measures and adds each figure to the run as it completes, so a later failure does not discard it. A failed round
+    /// is counted in <see cref="Report.Figure.Failed"/>. If the whole part fails, the failure is reported and the run
+    /// continues.
     /// </summary>
     Task MeasureAsync(Run run);
 }

@@ -5,7 +5,10 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>How often somebody who only waits asks its server. All at the same time: they leave the machine idle.</summary>
+/// <summary>
+/// Counts the requests that an idle follower sends to its server. All libraries are measured concurrently, because they
+/// leave the machine idle.
+/// </summary>
 internal sealed class IdleFollowers : IPart
 {
     public string Name => "idle-followers";
@@ -27,7 +30,7 @@ internal sealed class IdleFollowers : IPart
             _ => (await run.Servers.KubernetesAsync()).Port,
         };
         await using var proxy = new CountingProxy(port);
-        // The password may hold the same digits.
+        // Replace the port only with its prefix, because the password can contain the same digits.
         var counted = elector.Store == Names.Kubernetes ? run.Servers.Kubeconfig(proxy.Port) : elector.Connection
             .Replace($"127.0.0.1:{port}", $"127.0.0.1:{proxy.Port}", StringComparison.Ordinal)
             .Replace($"Port={port}", $"Port={proxy.Port}", StringComparison.Ordinal);
@@ -35,7 +38,7 @@ internal sealed class IdleFollowers : IPart
         await leader.LeadAsync();
         await using var follower = new ContenderProcess(elector with { Connection = counted }, ContenderCommand.CountedNode);
         await follower.StandAsync();
-        // Over a lease, so that whoever came last has said so once.
+        // Wait longer than one lease duration, so that the follower has announced itself before the count starts.
         await Task.Delay(Elector.Lease * 1.2, run.Stop);
         var before = proxy.Trips;
         await Task.Delay(TimeSpan.FromMinutes(1), run.Stop);

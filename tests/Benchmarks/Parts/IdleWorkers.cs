@@ -5,12 +5,12 @@ using Costs = System.Collections.Generic.List<(double Percent, double WakeUps)>;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>Workers that nobody asks anything, beside web applications that elect nobody. All at the same time.</summary>
+/// <summary>Measures idle workers concurrently with web applications that run no election.</summary>
 internal sealed class IdleWorkers : IPart
 {
     private const int Leases = 5;
 
-    /// <summary>A dozen processes start at once, and go on compiling for a while.</summary>
+    /// <summary>A dozen processes start concurrently, and JIT compilation continues for a while.</summary>
     private static readonly TimeSpan s_warmUp = TimeSpan.FromSeconds(60);
 
     public string Name => "idle-workers";
@@ -38,7 +38,7 @@ internal sealed class IdleWorkers : IPart
         try
         {
             var costs = await Task.WhenAll(workers.Select(worker => CostsAsync(worker, run.Stop)));
-            // Asked afterwards, so that no request is a part of the cost.
+            // Query the roles afterward, so that the requests are not included in the cost.
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
             var answers = await Task.WhenAll(ports.Select(port => http.GetAsync($"http://127.0.0.1:{port}/leader", run.Stop)));
             var byRole = costs.Zip(answers).ToLookup(worker => worker.Second.IsSuccessStatusCode, worker => worker.First);
@@ -52,7 +52,10 @@ internal sealed class IdleWorkers : IPart
         }
     }
 
-    /// <summary>With the worker's settings of the runtime, which are thriftier than the usual ones.</summary>
+    /// <summary>
+    /// Measures an empty web application with the worker's runtime settings, which use fewer resources than the
+    /// defaults.
+    /// </summary>
     private static async Task WebAsync(Run run, string who, string redis)
     {
         await using var web = new MeasuredProcess(

@@ -4,7 +4,7 @@ using AspireElection.Benchmarks.Rounds;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>The process of the leader is killed, and another one sees it and leads.</summary>
+/// <summary>Kills the leader's process, and measures the failover if a follower can detect the crash.</summary>
 internal sealed class KilledLeaders : IPart
 {
     public string Name => "killed-leaders";
@@ -19,7 +19,8 @@ internal sealed class KilledLeaders : IPart
         await For(TimeSpan.FromSeconds(40)).ByTurnsAsync(
             new Pair(Elector.OnFiles(run.Servers), Names.Killed),
             new Pair(redis with { Kind = "neighbour" }, Names.KilledNear),
-            // In one election one leader in a lease is replaced so.
+            // An election fails over on a disconnect at most once per lease duration, so each round uses a new
+            // election.
             new Pair(redis with { Kind = "connected" }, Names.KilledConnected) { BeginsAnew = true });
 
         Contest For(TimeSpan limit) => new(run, limit) { WarmUp = 1, Settling = TimeSpan.FromSeconds(0.5), Period = TimeSpan.FromSeconds(1) };

@@ -3,7 +3,10 @@ using AspireElection.Benchmarks.Report;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>One process that leads many elections and does nothing else. All at the same time: they leave the machine mostly idle.</summary>
+/// <summary>
+/// Measures an otherwise idle process that leads many elections. All libraries are measured concurrently, because they
+/// leave the machine mostly idle.
+/// </summary>
 internal sealed class ManyElections : IPart
 {
     private const int Leases = 5;
@@ -25,13 +28,13 @@ internal sealed class ManyElections : IPart
         await one.LeadAsync();
         await using var many = new ContenderProcess(elector, "leader-of-many");
         await many.LeadAsync();
-        // Until what runs often has been compiled anew.
+        // Wait until tiered compilation has optimized the hot code.
         await Task.Delay(Elector.Lease * 5, run.Stop);
         var percents = new List<double>();
         for (var i = 0; i < Leases; i++)
             percents.Add((await many.CostAsync(Elector.Lease, run.Stop)).Percent);
         run.Add(new Figure(elector.Figure(Names.Processor(elector.Store)), "% of a core", percents));
-        // The rest is what the runtime and the client library take anyway.
+        // Subtract the process with one election to exclude the fixed cost of the runtime and the client library.
         run.Add(new Figure(elector.Figure(Names.Memory(elector.Store)), "MB", [await many.MemoryAsync() - await one.MemoryAsync()]));
     }
 }

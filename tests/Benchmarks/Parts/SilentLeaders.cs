@@ -4,7 +4,10 @@ using AspireElection.Benchmarks.Rounds;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>The process of the leader is killed where a lease has to end for one of those that are compared.</summary>
+/// <summary>
+/// Kills the leader's process in the setups where at least one of the compared libraries must wait for a lease to
+/// expire.
+/// </summary>
 internal sealed class SilentLeaders : IPart
 {
     public string Name => "silent-leaders";

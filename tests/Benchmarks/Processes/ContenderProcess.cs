@@ -3,46 +3,49 @@ using AspireElection.Benchmarks.Contenders;
 
 namespace AspireElection.Benchmarks.Processes;
 
-/// <summary>A contender as the benchmark sees it: its orders and its answers.</summary>
+/// <summary>Controls a contender's process by sending commands and reading its events.</summary>
 internal sealed class ContenderProcess(Elector elector, string node) : MeasuredProcess(
     $"{elector.Kind} {node}",
     [Benchmarks, ContenderCommand.Word, elector.Kind, elector.Store, elector.Seat, elector.Seats.ToString(CultureInfo.InvariantCulture), node],
     ContenderCommand.Connection,
     elector.Connection)
 {
-    /// <summary>Longer than the slowest contender needs for anything.</summary>
+    /// <summary>The timeout for an event. It is longer than any step of the slowest contender.</summary>
     private static readonly TimeSpan s_patience = Elector.Lease * 4;
 
-    /// <summary>A dozen processes may start at once, on a machine that is busy.</summary>
+    /// <summary>The startup timeout. A dozen processes may start concurrently on a busy machine.</summary>
     private static readonly TimeSpan s_start = TimeSpan.FromMinutes(2);
 
     public string Node { get; } = node;
 
-    /// <summary>Takes seats that nobody has.</summary>
+    /// <summary>Acquires the leadership of elections that have no leader.</summary>
     public async Task LeadAsync()
     {
         await StandAsync();
         await LeadsAsync();
     }
 
-    /// <summary>Returns when it stands in the line or leads.</summary>
+    /// <summary>Starts campaigning, and returns once the contender leads or waits in the queue.</summary>
     public Task StandAsync()
     {
         Order("stand");
         return SaysAsync(ContenderCommand.Stands, s_start);
     }
 
-    /// <summary>When it knew that it leads in all its seats, by its own word.</summary>
+    /// <summary>Returns the contender's timestamp of the moment at which it led all its elections.</summary>
     public async Task<long> LeadsAsync() => NumberOf(await SaysAsync(Stamps.Leads));
 
-    /// <summary>Orders it to resign; returns when it was about to, by its own word.</summary>
+    /// <summary>Makes the contender resign, and returns the timestamp that it took just before resigning.</summary>
     public async Task<long> ResignAsync()
     {
         Order("resign");
         return NumberOf(await SaysAsync(Stamps.Resigning));
     }
 
-    /// <summary>Its live objects, in MB. The size of a process varies by several MB with what was compiled.</summary>
+    /// <summary>
+    /// Returns the size of the live managed objects in MB. The process size is unsuitable, because it varies by several
+    /// MB with JIT compilation.
+    /// </summary>
     public async Task<double> MemoryAsync()
     {
         Order("collect");
@@ -51,7 +54,7 @@ internal sealed class ContenderProcess(Elector elector, string node) : MeasuredP
 
     public Task ResignedAsync() => SaysAsync(ContenderCommand.Resigned);
 
-    /// <summary>SIGKILL; returns the instant before it.</summary>
+    /// <summary>Sends SIGKILL, and returns the timestamp taken just before.</summary>
     public long Kill()
     {
         var at = Stamps.Now;

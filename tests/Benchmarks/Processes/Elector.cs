@@ -4,20 +4,20 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Benchmarks.Processes;
 
-/// <summary>Who elects where: what a column of the table measures.</summary>
-/// <param name="Store">Where, for people.</param>
-/// <param name="Name">Who, for people.</param>
-/// <param name="Kind">Who, as <see cref="Contenders.ContenderCommand"/> calls it.</param>
-/// <param name="Connection">The connection string of its store.</param>
+/// <summary>A library on a store: the subject of one column of the results table.</summary>
+/// <param name="Store">The display name of the store.</param>
+/// <param name="Name">The display name of the library.</param>
+/// <param name="Kind">The kind of contender, as passed to <see cref="Contenders.ContenderCommand"/>.</param>
+/// <param name="Connection">The store's connection string.</param>
 internal sealed record Elector(string Store, string Name, string Kind, string Connection)
 {
-    /// <summary>Of everybody who has one: the library's default.</summary>
+    /// <summary>The lease duration of every contender that uses leases, which is this library's default.</summary>
     public static readonly TimeSpan Lease = new ElectionOptions().LeaseDuration;
 
-    /// <summary>What the names of its seats begin with.</summary>
+    /// <summary>The prefix of the election names.</summary>
     public string Seat { get; private init; } = NewSeat();
 
-    /// <summary>For how many seats each of its processes stands.</summary>
+    /// <summary>The number of elections in which each process campaigns.</summary>
     public int Seats { get; init; } = 1;
 
     public static async Task<Elector[]> OnRedisAsync(Servers servers) =>
@@ -33,14 +33,14 @@ internal sealed record Elector(string Store, string Name, string Kind, string Co
 
     public static async Task<Elector> OnEtcdAsync(Servers servers) => new(Names.Etcd, Names.Own, "election", (await servers.EtcdAsync()).ConnectionString);
 
-    /// <summary>All nodes are on one machine, where they see who is dead.</summary>
+    /// <summary>Uses the file store. All nodes are on one machine, so they detect each other's process exit.</summary>
     public static Elector OnFiles(Servers servers) => new(Names.Files, Names.Own, "neighbour", servers.NewFolder());
 
-    /// <summary>Of three peers, of which two stand.</summary>
+    /// <summary>Uses the quorum store with three peers, two of which campaign.</summary>
     public static Elector OnQuorum(Servers servers) => new(
         Names.Quorum, Names.Own, "election", servers.NewFolder() + string.Concat(((string[])["a", "b", "voter"]).Select(p => $";{p}=http://127.0.0.1:{LoopbackPort.Free()}")));
 
-    /// <summary>None where no API server can be started.</summary>
+    /// <summary>Returns the Kubernetes electors, or none if no API server can be started.</summary>
     public static async Task<Elector[]> OnKubernetesAsync(Run run)
     {
         Elector[] all = [];
@@ -53,7 +53,9 @@ internal sealed record Elector(string Store, string Name, string Kind, string Co
         Elector[] Through(int port) => On(Names.Kubernetes, run.Servers.Kubeconfig(port), (Names.Own, "election"), (Names.LeaderElector, "leader-elector"));
     }
 
-    /// <summary>The same for seats in which no process has left a lease or a dead member.</summary>
+    /// <summary>
+    /// Returns a copy with new election names, so that no leases or dead members remain from earlier processes.
+    /// </summary>
     public Elector Anew() => this with { Seat = NewSeat() };
 
     public string Figure(string what) => Names.Of(Store, Name, what);

@@ -5,18 +5,22 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Benchmarks.Processes;
 
-/// <summary>A .NET program, and what it takes of the machine.</summary>
-/// <param name="name">For people.</param>
-/// <param name="arguments">Of <c>dotnet</c>, in this program's folder.</param>
-/// <param name="variable">Takes the connection string: it holds a password, which arguments must not.</param>
+/// <summary>A .NET process whose resource usage is measured.</summary>
+/// <param name="name">The display name.</param>
+/// <param name="arguments">The arguments for <c>dotnet</c>, which runs in the benchmark's folder.</param>
+/// <param name="variable">
+/// The environment variable for the connection string, whose password must not appear in the arguments.
+/// </param>
 /// <param name="connection">The connection string.</param>
 internal partial class MeasuredProcess(string name, string[] arguments, string variable, string connection)
     : OrderedProcess(name, new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = AppContext.BaseDirectory, Environment = { [variable] = connection } })
 {
-    /// <summary>This program.</summary>
+    /// <summary>The file name of the benchmark assembly.</summary>
     public const string Benchmarks = "Benchmarks.dll";
 
-    /// <summary>Over that time: its processor time in percent of a core, and how often in a second one of its threads was woken.</summary>
+    /// <summary>
+    /// Measures CPU usage, in percent of one core, and thread wake-ups per second over the given time.
+    /// </summary>
     public async Task<(double Percent, double WakeUps)> CostAsync(TimeSpan time, CancellationToken stop)
     {
         var (at, used, sleeps) = (Stopwatch.GetTimestamp(), ProcessorSeconds(), SleepsOfThreads());
@@ -25,12 +29,15 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
         return (100 * (ProcessorSeconds() - used) / seconds, SleepsOfThreads().Sum(t => t.Value - sleeps.GetValueOrDefault(t.Key)) / seconds);
     }
 
-    /// <summary>What .NET tells of another process moves in steps of 10 ms: half a minute of an idle one.</summary>
+    /// <summary>
+    /// Reads the process's CPU clock. .NET reports another process's CPU time in steps of 10 ms, which is what an idle
+    /// process uses in half a minute.
+    /// </summary>
     private double ProcessorSeconds()
     {
         Span<long> time = stackalloc long[2];
         if (ProcessorClockOf(Process.Id, out var clock) != 0 || ReadClock(clock, time) != 0)
-            throw new InvalidOperationException("its process has ended");
+            throw new InvalidOperationException("the measured process has exited");
         return time[0] + time[1] / 1e9;
     }
 
@@ -45,7 +52,7 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
             }
             catch (IOException)
             {
-                // The thread has just ended.
+                // The thread has just exited.
             }
         }
 

@@ -3,24 +3,35 @@ using AspireElection.Benchmarks.Report;
 
 namespace AspireElection.Benchmarks.Rounds;
 
-/// <summary>Measures several pairs in the same minutes and in the same way, so that the noise of the machine hits all of them.</summary>
+/// <summary>
+/// Measures several pairs in the same time window and in the same way, so that machine noise affects all of them.
+/// </summary>
 /// <param name="run">The run.</param>
-/// <param name="limit">No round begins later than this after the first: a slow machine makes fewer rounds.</param>
+/// <param name="limit">
+/// The time after the first round at which no new round starts. A slow machine runs fewer rounds.
+/// </param>
 internal sealed class Contest(Run run, TimeSpan limit)
 {
-    /// <summary>What the turn before left to do is done by then.</summary>
+    /// <summary>The pause before each measurement, which lets the previous pair finish its remaining work.</summary>
     private static readonly TimeSpan s_turn = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>See <see cref="Pair.PrepareAsync"/>.</summary>
+    /// <summary>The number of warm-up rounds. See <see cref="Pair.PrepareAsync"/>.</summary>
     public int WarmUp { get; init; }
 
-    /// <summary>The least time between preparing and a round: a new process goes on compiling for a while.</summary>
+    /// <summary>
+    /// The minimum time between preparation and a round. JIT compilation continues for a while in a new process.
+    /// </summary>
     public TimeSpan Settling { get; init; }
 
-    /// <summary>Over which the beginnings of rounds are spread: whoever looks or renews once in that time is met at every moment of it.</summary>
+    /// <summary>
+    /// The period over which the start times of rounds are spread, so that a contender that polls or renews once per
+    /// period is sampled at every phase.
+    /// </summary>
     public TimeSpan Period { get; init; }
 
-    /// <summary>For what takes milliseconds. Each in turn is the first.</summary>
+    /// <summary>
+    /// Measures the pairs one after another, rotating their order each round. Use it for millisecond timings.
+    /// </summary>
     public async Task ByTurnsAsync(params IEnumerable<Pair> pairs)
     {
         var all = pairs.ToArray();
@@ -40,7 +51,9 @@ internal sealed class Contest(Run run, TimeSpan limit)
         }
     }
 
-    /// <summary>For what takes seconds of waiting. Each begins its next round when it can.</summary>
+    /// <summary>
+    /// Measures the pairs concurrently, each at its own pace. Use it for timings that are seconds of waiting.
+    /// </summary>
     public Task TogetherAsync(IEnumerable<Pair> pairs) => Task.WhenAll(pairs.Select(pair => ByTurnsAsync(pair)));
 
     private async Task RoundsAsync(Pair[] all)
@@ -50,7 +63,8 @@ internal sealed class Contest(Run run, TimeSpan limit)
         {
             await Task.WhenAll(all.Select(p => p.PrepareAsync(WarmUp)));
             time.Start();
-            // Steps of the golden ratio cover the period evenly after any number of rounds; chance would need many more.
+            // Golden-ratio steps cover the period evenly after any number of rounds. Random offsets would need many
+            // more rounds.
             await Task.Delay(Settling + Period * ((0.5 + round * 0.618034) % 1), run.Stop);
             for (var turn = 0; turn < all.Length; turn++)
             {

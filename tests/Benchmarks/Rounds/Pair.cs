@@ -4,11 +4,13 @@ using AspireElection.Benchmarks.Report;
 namespace AspireElection.Benchmarks.Rounds;
 
 /// <summary>
-/// Two processes of one elector, of which one leads and one waits. In each round the leadership ends, and the time until the other one leads
-/// is taken. A round that fails is counted, and the next begins with new processes.
+/// A leader process and a follower process of one elector. Each round ends the leadership and measures the time until
+/// the follower leads. A failed round is counted, and the next round starts with new processes.
 /// </summary>
-/// <param name="elector">Who elects.</param>
-/// <param name="what">The row of the table: in <see cref="Names.Resigned"/> the leader resigns, in any other it is killed.</param>
+/// <param name="elector">The library and store to measure.</param>
+/// <param name="what">
+/// The row of the results table. The leader resigns for <see cref="Names.Resigned"/> and is killed for any other row.
+/// </param>
 internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
 {
     private const int MostFailures = 3;
@@ -20,23 +22,28 @@ internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
     private ContenderProcess? _voter;
     private int _failed;
 
-    /// <summary>Whether each round has an election of its own.</summary>
+    /// <summary>Whether each round uses a new election.</summary>
     public bool BeginsAnew { get; init; }
 
     public bool GivesUp => _failed >= MostFailures;
 
-    /// <summary>Why the last round failed that did.</summary>
+    /// <summary>The error message of the most recent failed round.</summary>
     public string? Trouble { get; private set; }
 
-    /// <summary>A quick run compares the library with a lock of PostgreSQL: its wait is the server's own, and so the steadiest.</summary>
+    /// <summary>
+    /// The result. A quick run uses a PostgreSQL lock as the baseline for this library: that lock waits inside the
+    /// server, so its timing is the most stable.
+    /// </summary>
     public Figure Figure => new(_elector.Figure(what), "ms", _milliseconds)
     {
         Failed = _failed,
         Peer = _elector.Name == Names.Own && what == Names.Resigned ? Names.Of(Names.Postgres, Names.Lock, what) : null,
     };
 
-    /// <summary>One leads and one waits.</summary>
-    /// <param name="warmUp">How often a new follower gets the seat and gives it back: code that runs for the first time is slow.</param>
+    /// <summary>Ensures that one process leads and the other waits.</summary>
+    /// <param name="warmUp">
+    /// How many times a new follower acquires and releases the leadership first, because code is slow on its first run.
+    /// </param>
     public Task PrepareAsync(int warmUp) => TryAsync(async () =>
     {
         if (BeginsAnew)
@@ -53,7 +60,7 @@ internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
         }
     });
 
-    /// <summary>The round itself; nothing where preparing failed.</summary>
+    /// <summary>Measures one round. Does nothing if the preparation failed.</summary>
     public Task MeasureAsync() => TryAsync(async () =>
     {
         if (_follower is not null)
@@ -99,8 +106,9 @@ internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
     private async Task<double> UntilFollowerLeadsAsync(long endedAt)
     {
         var gap = (await _follower!.LeadsAsync() - endedAt) / 1e6;
-        // As after a machine that stood still for a lease. Each round from here on would read the line of the one before.
-        return gap >= 0 ? gap : throw new InvalidOperationException($"the follower led {-gap:0} ms before the round");
+        // A negative gap can follow a machine stall of one lease duration. Every later round would then read the
+        // previous round's event.
+        return gap >= 0 ? gap : throw new InvalidOperationException($"the follower became leader {-gap:0} ms before the round started");
     }
 
     private async Task TryAsync(Func<Task> step)
