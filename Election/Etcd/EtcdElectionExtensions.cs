@@ -6,36 +6,39 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Lets an election live in etcd.</summary>
+/// <summary>Extension methods that configure an election to use etcd.</summary>
 public static class EtcdElectionExtensions
 {
-    /// <summary>Elects through etcd.</summary>
-    /// <param name="election">The election.</param>
+    /// <summary>Uses etcd as the election's store.</summary>
+    /// <param name="election">The election builder.</param>
     /// <param name="connectionString">
-    /// Addresses, see <see cref="EtcdOptions.Parse"/>; or the name of a connection string in the host's configuration
-    /// (<c>ConnectionStrings:name</c>).
+    /// A connection string in the format of <see cref="EtcdOptions.Parse"/>, or the name of one in the host's
+    /// configuration (<c>ConnectionStrings:name</c>).
     /// </param>
-    /// <param name="keyPrefix">See <see cref="EtcdOptions.KeyPrefix"/>.</param>
-    /// <exception cref="FormatException">The connection string cannot be read.</exception>
+    /// <param name="keyPrefix">The prefix of all keys. See <see cref="EtcdOptions.KeyPrefix"/>.</param>
+    /// <exception cref="FormatException">The connection string is invalid.</exception>
     public static ElectionBuilder UseEtcd(this ElectionBuilder election, string connectionString, string keyPrefix)
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentNullException.ThrowIfNull(connectionString);
-        // No name of a connection string has these: it is an address, though perhaps a wrong one.
+        // Names of connection strings do not contain these characters, so this is an address, although possibly an
+        // invalid one.
         if (connectionString.AsSpan().ContainsAny(":/;=,"))
             return election.UseEtcd(EtcdOptions.Parse(connectionString).WithPrefix(keyPrefix));
         return election.UseStore(services => new EtcdStore(
             EtcdOptions.Parse(services.GetService<IConfiguration>()?.GetConnectionString(connectionString) ?? throw new InvalidOperationException(
-                $"This host has no connection string of the name {ForeignText.Name(connectionString)} (ConnectionStrings:NAME); addresses begin with http:// or https://.")).WithPrefix(keyPrefix),
+                $"The host's configuration has no connection string named {ForeignText.Name(connectionString)}. Add it as ConnectionStrings:NAME, or pass an address that starts with http:// or https://.")).WithPrefix(keyPrefix),
             BootClock.Instance));
     }
 
     /// <inheritdoc cref="UseEtcd(ElectionBuilder, string, string)"/>
     public static ElectionBuilder UseEtcd(this ElectionBuilder election, string connectionString) => election.UseEtcd(connectionString, "");
 
-    /// <summary>Elects through etcd.</summary>
-    /// <param name="election">The election.</param>
-    /// <param name="options">Where it is. What is wrong with it ends the start of the host, with an <see cref="ArgumentException"/>.</param>
+    /// <summary>Uses etcd as the election's store.</summary>
+    /// <param name="election">The election builder.</param>
+    /// <param name="options">
+    /// The connection options. If they are invalid, the host fails to start with an <see cref="ArgumentException"/>.
+    /// </param>
     public static ElectionBuilder UseEtcd(this ElectionBuilder election, EtcdOptions options)
     {
         ArgumentNullException.ThrowIfNull(election);

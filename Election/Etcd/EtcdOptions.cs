@@ -1,13 +1,16 @@
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>Where an etcd is and how to speak to it.</summary>
+/// <summary>The endpoints, credentials and key prefix for connecting to etcd.</summary>
 public sealed class EtcdOptions
 {
-    /// <summary>What to tell somebody whose connection string could not be read.</summary>
+    /// <summary>Describes the connection string format, for error messages.</summary>
     internal const string Allowed =
         "http://host:2379, several separated by commas, with user:password@ or ;Username=…;Password=…, for https also ;CaFile=…;CertificateFile=…;KeyFile=…";
 
-    /// <summary>Addresses of its members (<c>http</c> or <c>https</c>), at least one; the next is asked when one fails.</summary>
+    /// <summary>
+    /// The <c>http</c> or <c>https</c> addresses of the etcd members. At least one is required. If one fails, the next
+    /// is used.
+    /// </summary>
     public required IReadOnlyList<Uri> Endpoints { get; init; }
 
     /// <summary>
@@ -35,10 +38,13 @@ public sealed class EtcdOptions
     public string? KeyFile { get; init; }
 
     /// <summary>
-    /// What the names of all keys begin with, such as <c>shop:</c>; the same on every node, so stop all of them to change it. Default: nothing.
-    /// <c>etcdctl elect</c> then takes part under <c>shop:NAME</c>.
+    /// The prefix of all keys, such as <c>shop:</c>. It must be the same on every node, so stop all nodes before you
+    /// change it. With this example, <c>etcdctl elect</c> joins the election as <c>shop:NAME</c>. Default: no prefix.
     /// </summary>
-    /// <exception cref="ArgumentException">It does not end with a colon, or has other characters than letters, digits and <c>. _ -</c> before it.</exception>
+    /// <exception cref="ArgumentException">
+    /// The prefix does not end with a colon, or contains characters other than letters, digits and <c>. _ -</c> before
+    /// the colon.
+    /// </exception>
     public string KeyPrefix { get; init => field = KeyPrefixes.Checked(value); } = "";
 
     internal EtcdOptions WithPrefix(string keyPrefix) => new()
@@ -53,10 +59,15 @@ public sealed class EtcdOptions
     };
 
     /// <summary>
-    /// Reads <c>http://user:password@host:2379,http://host2:2379;Username=…;Password=…;CaFile=…;CertificateFile=…;KeyFile=…</c>;
-    /// all but one address may be missing. A value ends at a semicolon; user and password of an address are percent-encoded.
+    /// Parses a connection string of the form
+    /// <c>http://user:password@host:2379,http://host2:2379</c>, optionally followed by
+    /// <c>;Username=…;Password=…;CaFile=…;CertificateFile=…;KeyFile=…</c>.
+    /// Only one address is required. A value ends at a semicolon. A user name and password in an address are
+    /// percent-encoded.
     /// </summary>
-    /// <exception cref="FormatException">It cannot be read; the message says what is allowed and repeats none of it.</exception>
+    /// <exception cref="FormatException">
+    /// The connection string is invalid. The message describes the format and does not include any of the input.
+    /// </exception>
     public static EtcdOptions Parse(string connectionString)
     {
         ArgumentNullException.ThrowIfNull(connectionString);
@@ -99,9 +110,9 @@ public sealed class EtcdOptions
     private static bool IsKnown(string name) =>
         name.ToUpperInvariant() is "USERNAME" or "PASSWORD" or "CAFILE" or "CERTIFICATEFILE" or "KEYFILE";
 
-    /// <summary>An address without a port means etcd's own, not that of the web.</summary>
+    /// <summary>An address without a port uses etcd's default port, not that of HTTP or HTTPS.</summary>
     private static int Port(string text, Uri uri) =>
         uri.IsDefaultPort && !text.TrimEnd('/').EndsWith($":{uri.Port}", StringComparison.Ordinal) ? 2379 : uri.Port;
 
-    private static FormatException NotReadable() => new($"An etcd is given as {Allowed}.");
+    private static FormatException NotReadable() => new($"The etcd connection string is invalid; expected {Allowed}.");
 }

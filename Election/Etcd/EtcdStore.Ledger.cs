@@ -3,10 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <content>What leaders write down: a key for each value and for each log, checked and written in one step.</content>
+/// <content>The ledger: one key per value and one per log. Each write checks the fence in the same
+/// transaction.</content>
 public sealed partial class EtcdStore
 {
-    /// <summary>Each round that fails was overtaken by a write of somebody else.</summary>
+    /// <summary>An attempt only fails if a concurrent write changed the fence or the target key.</summary>
     private const int MostRounds = 100;
 
     /// <inheritdoc/>
@@ -47,13 +48,16 @@ public sealed partial class EtcdStore
         return Entries(answer.KeyOf(0).Value);
     }
 
-    /// <summary>Writes what follows from what is there, while no newer term has written.</summary>
+    /// <summary>
+    /// Writes a value that is computed from the current one, unless a newer term has fenced this term off.
+    /// </summary>
     private async ValueTask WriteAsync(
         Term term, string target, Func<string?, string> value, bool repeatable, CancellationToken cancellationToken)
     {
         var fenceKey = EtcdKeys.Fence(term.Election);
         var own = new Fence(term.Token, term.Candidate).ToString();
-        // What a leader leaves as it ends is on its way beside the release, which may name the next term already.
+        // A leader's handover note is written concurrently with the release, which may already have started the
+        // successor's term.
         var note = EtcdKeys.Ledger(term.Election) + ILedger.HandOverKey;
         var isNote = target == note || target.StartsWith(note + "/", StringComparison.Ordinal);
         var seen = await _calls.DoAsync(Txn.Of(Txn.Get(fenceKey), Txn.Get(target)), cancellationToken);
@@ -65,7 +69,7 @@ public sealed partial class EtcdStore
                 throw new StaleTermException(term);
             var write = new Txn()
                 .IfModified(fenceKey, fence.Modified)
-                // A write that hung at one member and was done through another may come again after later ones.
+                // A write that hung on one member and was retried on another can still arrive after later writes.
                 .IfModified(target, before.Modified)
                 .Then(Txn.Put(target, value(before.Value)))
                 .Else(Txn.Get(fenceKey), Txn.Get(target));
@@ -77,7 +81,7 @@ public sealed partial class EtcdStore
         }
 
         throw new StoreUnavailableException(
-            $"etcd: a write under election '{term.Election}' was overtaken {MostRounds} times; look who else writes there");
+            $"etcd: a ledger write of election '{term.Election}' conflicted with concurrent writes {MostRounds} times; check what else writes to its keys");
     }
 
     private static List<string> Entries(string? log) => log is { Length: > 0 } ? JsonSerializer.Deserialize<List<string>>(log)! : [];

@@ -4,10 +4,8 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <content>
-/// Members, a key for each. The heartbeat looks at the seat in the same request, so that a follower whose watches are
-/// dead learns of it within a lease.
-/// </content>
+/// <content>Membership, with one key per member. The heartbeat reads the election state in the same request, so that a
+/// follower whose watches are dead still notices a change within one lease duration.</content>
 public sealed partial class EtcdStore
 {
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), DateTimeOffset> _joined = new();
@@ -65,7 +63,7 @@ public sealed partial class EtcdStore
         await ListAsync(election, cancellationToken);
         foreach (var (key, modified) in Silent(election).For(nodeTimeout))
         {
-            // It may have been heard of meanwhile.
+            // The member may have sent a heartbeat in the meantime.
             var removal = new Txn().IfModified(key, modified).Then(Txn.Delete(key));
             if ((await _calls.DoAsync(removal, cancellationToken)).Content.Succeeded)
                 removed++;

@@ -4,15 +4,16 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>
-/// Elections in etcd 3.4 or later: the seat is the key that was created first under <c>&lt;election&gt;/</c>, with a lease of its holder.
-/// <c>etcdctl elect &lt;election&gt;</c> takes part in the same line.
+/// An election store on etcd 3.4 or later. The leader is the candidate with the oldest key under
+/// <c>&lt;election&gt;/</c>, which is attached to its etcd lease. <c>etcdctl elect &lt;election&gt;</c> joins the same
+/// queue.
 /// </summary>
 /// <remarks>
-/// Leases are whole seconds: the lease duration is rounded up to them. A resigning leader is followed within
-/// milliseconds by the next in line, a killed one at most its lease and a second later. An idle follower sends three
-/// requests a lease at most. A store has one watch open for all its elections, and each candidate one of its own. Requests
-/// are bounded by a third of the lease, those without a lease by 5 s. What holds over a wiped server stands in
-/// <see cref="Candidacy.KnownTerms"/> and <see cref="FencingToken"/>.
+/// The lease duration is rounded up to whole seconds. The next candidate takes over within milliseconds after a leader
+/// resigns, and at most the lease duration plus one second after a leader is killed. An idle follower sends at most
+/// three requests per lease duration. A store keeps one watch open for all its elections, and each candidate keeps one
+/// more. Requests time out after a third of the lease duration, or after 5 s if they involve no lease. For the
+/// guarantees after the server loses its data, see <see cref="Candidacy.KnownTerms"/> and <see cref="FencingToken"/>.
 /// </remarks>
 public sealed partial class EtcdStore : IElectionStore, IStoreClock
 {
@@ -24,28 +25,30 @@ public sealed partial class EtcdStore : IElectionStore, IStoreClock
     private readonly Lock _gate = new();
     private WatchStream? _terms;
 
-    /// <summary>Elections in an etcd; nothing is asked of it before the first call.</summary>
+    /// <summary>Creates an etcd store. It does not contact the server until the first call.</summary>
     public EtcdStore(EtcdOptions options)
         : this(options, BootClock.Instance)
     {
     }
 
-    /// <summary>Elections in an etcd; nothing is asked of it before the first call.</summary>
-    /// <param name="options">Where it is.</param>
-    /// <param name="clock">Must go on while the host is suspended.</param>
-    /// <exception cref="ArgumentException">No endpoint is named, or the certificates cannot be read.</exception>
+    /// <summary>
+    /// Creates an etcd store with a custom clock. It does not contact the server until the first call.
+    /// </summary>
+    /// <param name="options">The connection options.</param>
+    /// <param name="clock">A clock that keeps advancing while the machine is suspended.</param>
+    /// <exception cref="ArgumentException">There is no endpoint, or the certificates cannot be loaded.</exception>
     public EtcdStore(EtcdOptions options, TimeProvider clock)
         : this(options, clock, null)
     {
     }
 
-    /// <summary>Over connections of the caller's.</summary>
+    /// <summary>Creates a store that uses the caller's connection factory.</summary>
     internal EtcdStore(EtcdOptions options, TimeProvider clock, Func<int, EtcdConnection>? connect)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(clock);
         if (options.Endpoints.Count == 0)
-            throw new ArgumentException($"No endpoint is named; allowed: {EtcdOptions.Allowed}", nameof(options));
+            throw new ArgumentException($"No etcd endpoint is configured; expected {EtcdOptions.Allowed}", nameof(options));
         _clock = clock;
         _calls = new EtcdCalls(options, clock, connect);
         _observations = new Observations(Kind, seat => new EtcdSeatWatch(_calls, clock, CacheOf(seat.Election), Terms, seat));
@@ -58,14 +61,14 @@ public sealed partial class EtcdStore : IElectionStore, IStoreClock
 
     /// <inheritdoc/>
     public string Promise =>
-        "one leader at a time while etcd loses no data and nobody ends a leader's lease by hand; stale writes are refused in any case";
+        "one leader at a time, unless etcd loses data or a leader's lease is revoked manually; stale writes are always rejected";
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
-        // A term that ended in silence was neither renewed to its loss nor released: nothing else ends its watch.
+        // A term that timed out was neither released nor reported as lost by a renewal, so its watch is still running.
         _held.RemoveAny(candidacy.Election, candidacy.Id)?.Dispose();
         var place = new EtcdPlaceInLine(_calls, _clock, CacheOf(candidacy.Election), candidacy);
         var grant = await LeaseWaiter.AcquireAsync(place, _clock, cancellationToken);
@@ -95,7 +98,7 @@ public sealed partial class EtcdStore : IElectionStore, IStoreClock
             return;
         }
 
-        // The term of another process, which has ended: as its holder would have given it back.
+        // The term belongs to another process that has exited. Release it as its holder would have.
         var look = await _calls.DoAsync(Txn.Of(Txn.Get(EtcdKeys.Term(term.Election))), cancellationToken);
         if (TermRecord.Parse(look.KeyOf(0).Value) is { Released: false } record && record.Holder == term.Candidate && record.Token == term.Token)
             await _calls.GiveBackAsync(term.Election, record, naming: null, cancellationToken);
@@ -105,7 +108,7 @@ public sealed partial class EtcdStore : IElectionStore, IStoreClock
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         _observations.ObserveAsync(election, cancellationToken);
 
-    /// <summary>Closes the connections to the server; seats that are still held end with their leases.</summary>
+    /// <summary>Closes the connections to the server. Leases that are still held are left to expire.</summary>
     public ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
@@ -117,12 +120,16 @@ public sealed partial class EtcdStore : IElectionStore, IStoreClock
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>How many a leader of this process knows behind it; -1 where nobody leads.</summary>
+    /// <summary>
+    /// Returns how many waiting candidates the leader in this process knows of, or -1 if there is no leader.
+    /// </summary>
     internal int KnownBehind(string election) => _held.All.FirstOrDefault(s => s.Term.Election == election)?.KnownBehind ?? -1;
 
     private SeatCache CacheOf(string election) => _caches.GetOrAdd(election, static (_, clock) => new SeatCache(clock), _clock);
 
-    /// <summary>The one watch of this process for the terms of all its elections.</summary>
+    /// <summary>
+    /// Returns the shared watch on the term records of all elections, and restarts it if it has failed.
+    /// </summary>
     private WatchStream Terms()
     {
         lock (_gate)

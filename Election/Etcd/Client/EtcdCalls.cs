@@ -5,13 +5,13 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>What was answered.</summary>
-/// <param name="Content">By the server.</param>
-/// <param name="SentAt">When the request was sent, as a timestamp.</param>
-/// <param name="Connection">Over which connection.</param>
+/// <summary>A response from etcd, with the time and connection of its request.</summary>
+/// <param name="Content">The response message.</param>
+/// <param name="SentAt">The timestamp at which the request was sent.</param>
+/// <param name="Connection">The connection that carried the request.</param>
 internal sealed record Answer<T>(T Content, long SentAt, EtcdConnection Connection);
 
-/// <summary>Requests, each bounded in time; the next member is asked where one fails.</summary>
+/// <summary>Sends requests with a timeout, and fails over to the next etcd member if one fails.</summary>
 internal sealed class EtcdCalls : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -26,9 +26,9 @@ internal sealed class EtcdCalls : IDisposable
     private EtcdConnection _connection;
     private volatile bool _isDisposed;
 
-    /// <param name="options">Where the server is.</param>
-    /// <param name="clock">Of the node.</param>
-    /// <param name="connect">Opens a connection to a member; default: over HTTP.</param>
+    /// <param name="options">The endpoints and credentials.</param>
+    /// <param name="clock">The node's clock.</param>
+    /// <param name="connect">Opens a connection to the endpoint with the given index. Defaults to HTTP/2.</param>
     public EtcdCalls(EtcdOptions options, TimeProvider clock, Func<int, EtcdConnection>? connect = null)
     {
         _options = options;
@@ -47,11 +47,13 @@ internal sealed class EtcdCalls : IDisposable
 
     public TimeProvider Clock => _clock;
 
-    /// <summary>Does one atomic step.</summary>
-    /// <param name="step">What is done.</param>
-    /// <param name="cancellationToken">Ends the wait, not what the server may be doing.</param>
-    /// <param name="bound">How long to wait, over all members; default <see cref="RequestBound.Longest"/>.</param>
-    /// <param name="repeatable">Whether it may be done twice, because the answer to the first request was lost.</param>
+    /// <summary>Executes a transaction.</summary>
+    /// <param name="step">The transaction.</param>
+    /// <param name="cancellationToken">Cancels the wait. The server may still apply the transaction.</param>
+    /// <param name="bound">
+    /// The total timeout across all members. Defaults to <see cref="RequestBound.Longest"/>.
+    /// </param>
+    /// <param name="repeatable">Whether the transaction may be applied twice if the first response is lost.</param>
     public async ValueTask<Answer<TxnResponse>> DoAsync(Txn step, CancellationToken cancellationToken, TimeSpan? bound = null, bool repeatable = true)
     {
         var request = _prefix.Before(step.Request);
@@ -60,17 +62,17 @@ internal sealed class EtcdCalls : IDisposable
         return answer;
     }
 
-    /// <summary>Sends a request and reads its answer.</summary>
-    /// <param name="request">Sends it.</param>
-    /// <param name="bound">How long to wait, over all members.</param>
-    /// <param name="cancellationToken">Ends the wait, not what the server may be doing.</param>
-    /// <param name="repeatable">Whether a request that may have been done already can be sent again.</param>
-    /// <param name="only">The one connection to ask, once; null asks whoever answers.</param>
+    /// <summary>Sends a request and returns its response.</summary>
+    /// <param name="request">Sends the request over the given connection.</param>
+    /// <param name="bound">The total timeout across all members.</param>
+    /// <param name="cancellationToken">Cancels the wait. The server may still apply the request.</param>
+    /// <param name="repeatable">Whether the request can be retried even if it may already have been applied.</param>
+    /// <param name="only">A connection to try once, or null for any member that responds.</param>
     public async ValueTask<Answer<T>> AskAsync<T>(
         Func<EtcdConnection, CallOptions, Task<T>> request, TimeSpan bound, CancellationToken cancellationToken, bool repeatable = true, EtcdConnection? only = null)
     {
         var end = _clock.After(bound);
-        // Of several members one may hang: it must leave time for the next.
+        // If there are several members, one that hangs must leave time to try the next.
         var share = _options.Endpoints.Count > 1 && only is null ? bound / 2 : bound;
         Exception?[]? failures = null;
         for (var attempt = 1; ; attempt++)
@@ -92,9 +94,11 @@ internal sealed class EtcdCalls : IDisposable
             }
             catch (Exception exception) when (EtcdFailure.IsExpected(exception))
             {
-                // By somebody else's request, which found it broken: this one may go on over the next.
+                // Another request may have found the connection broken and replaced it. This request can then be
+                // retried on the new connection.
                 wasLeft = connection != Volatile.Read(ref _connection);
-                // A caller that gives up says nothing of a member, unless it had waited long: its patience may end before the limit.
+                // Cancellation does not indicate a faulty member, unless the caller had already waited a long time: the
+                // caller's own timeout may be shorter than this one.
                 var gaveUp = cancellationToken.IsCancellationRequested;
                 var hung = limit.IsCancellationRequested || (gaveUp && _clock.GetElapsedTime(begun) >= share / 2);
                 if (hung || (!gaveUp && EtcdFailure.IsOfMember(exception)))
@@ -122,10 +126,10 @@ internal sealed class EtcdCalls : IDisposable
     /// <inheritdoc cref="Outage.PauseAsync"/>
     public ValueTask PauseAsync(TimeSpan atMost) => _outage.PauseAsync(atMost);
 
-    /// <summary>Watches until cancelled; returns when the server ends it.</summary>
-    /// <param name="what">Which keys.</param>
-    /// <param name="heard">Told each answer, of which the first says that the watch has begun.</param>
-    /// <param name="cancellationToken">Ends it.</param>
+    /// <summary>Runs a watch until it is canceled or the server ends it.</summary>
+    /// <param name="what">The keys to watch.</param>
+    /// <param name="heard">Receives each response. The first one confirms that the watch has started.</param>
+    /// <param name="cancellationToken">Stops the watch.</param>
     public async Task WatchAsync(WatchCreateRequest what, Action<WatchResponse> heard, CancellationToken cancellationToken)
     {
         var connection = Volatile.Read(ref _connection);
@@ -163,12 +167,12 @@ internal sealed class EtcdCalls : IDisposable
         }
     }
 
-    /// <summary>What was found, and what to do about it.</summary>
+    /// <summary>Creates an exception that names the endpoints, followed by the problem and what to do.</summary>
     public StoreUnavailableException Error(string found) => new($"etcd {_options} {found}");
 
     public StoreUnavailableException LeaseTooShort(long granted, TimeSpan wanted) => new(string.Create(
         CultureInfo.InvariantCulture,
-        $"etcd {_options} grants no lease below {granted} s, and the lease duration is {wanted.TotalSeconds:0.###} s; raise that to at least {granted} s, or lower its --election-timeout"))
+        $"etcd {_options} grants no lease below {granted} s, and the lease duration is {wanted.TotalSeconds:0.###} s; increase the lease duration to at least {granted} s, or lower etcd's --election-timeout"))
     {
         LeaseIsTooShort = true,
     };
@@ -180,12 +184,13 @@ internal sealed class EtcdCalls : IDisposable
         _session.Dispose();
     }
 
-    /// <summary>Whether a member answers, with whatever; true also where nobody will ask any more.</summary>
+    /// <summary>Returns true if a member responds, even with a rejection, or if this client is disposed.</summary>
     private async Task<bool> AnswersAsync()
     {
         try
         {
-            // As patient as any request: to give up leaves the member, and cuts the renewals that a slow one is about to answer.
+            // Use the normal timeout. Timing out earlier would close the connection and abort renewals that a slow
+            // member is about to complete.
             await DoAsync(Txn.Of(Txn.Get(EtcdKeys.Terms)), CancellationToken.None, repeatable: false);
             return true;
         }
@@ -195,7 +200,10 @@ internal sealed class EtcdCalls : IDisposable
         }
     }
 
-    /// <summary>The next request goes to the next member. What else is on the connection goes there, too: it may be half-open, and its watches would never end.</summary>
+    /// <summary>
+    /// Switches to the next member and closes the old connection. Closing it also moves the other requests and watches,
+    /// because it may be half-open, in which case its watches would never end.
+    /// </summary>
     private void Leave(EtcdConnection connection, bool isRefusal)
     {
         if (_isDisposed || connection != Volatile.Read(ref _connection) || (isRefusal && _options.Endpoints.Count == 1))
@@ -207,7 +215,8 @@ internal sealed class EtcdCalls : IDisposable
 
     private static async Task CloseAsync(EtcdConnection left)
     {
-        // Not on this thread, which may be a leader's that renews: what waited for a watch goes on with it.
+        // Dispose on another thread. It runs the continuations of watches inline, and this thread may be renewing a
+        // leader's lease.
         await Task.Yield();
         left.Dispose();
     }

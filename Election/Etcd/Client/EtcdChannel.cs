@@ -14,7 +14,7 @@ internal sealed class EtcdChannel : EtcdConnection
     }
 
     private EtcdChannel(int member, HttpClient http)
-        // A line of thousands, or a long log, is more than gRPC takes by default.
+        // A queue with thousands of candidates, or a long log, exceeds gRPC's default message size limit.
         : this(member, http, GrpcChannel.ForAddress(http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, MaxReceiveMessageSize = null }))
     {
     }
@@ -22,7 +22,7 @@ internal sealed class EtcdChannel : EtcdConnection
     private EtcdChannel(int member, HttpClient http, GrpcChannel channel)
         : base(member, channel.CreateCallInvoker()) => (_http, _channel) = (http, channel);
 
-    /// <summary>By plain HTTP.</summary>
+    /// <summary>Reads the member's time from the Date header of a plain HTTP response.</summary>
     public override async Task<DateTimeOffset?> TimeAsync(TimeSpan bound, TimeProvider clock)
     {
         using var limit = new CancellationTokenSource(bound, clock);
@@ -33,7 +33,7 @@ internal sealed class EtcdChannel : EtcdConnection
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException or ObjectDisposedException)
         {
-            // The request beside this one says what is wrong, where something is.
+            // The concurrent gRPC request reports the error, if there is one.
             return null;
         }
     }
@@ -48,11 +48,12 @@ internal sealed class EtcdChannel : EtcdConnection
     {
         var handler = new SocketsHttpHandler
         {
-            // A proxy of the environment is for the web; it would also hold back the events of a watch.
+            // A proxy from the environment is meant for web traffic, and it would also delay watch events.
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
-            // The election has spans of its own; each keep-alive of a waiter would be a trace.
+            // The election creates its own spans. Propagation would turn each keep-alive of a waiting candidate into a
+            // trace.
             ActivityHeadersPropagator = null,
             ConnectTimeout = RequestBound.Longest,
         };

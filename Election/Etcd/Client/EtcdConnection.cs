@@ -3,9 +3,9 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>The one connection to a member: all requests and watches go over it, and end with it.</summary>
-/// <param name="member">Which of the endpoints.</param>
-/// <param name="calls">Makes them.</param>
+/// <summary>A connection to one member. It carries all requests and watches, and closing it ends them.</summary>
+/// <param name="member">The index of the endpoint.</param>
+/// <param name="calls">Invokes the gRPC calls.</param>
 internal abstract class EtcdConnection(int member, CallInvoker calls) : IDisposable
 {
     public int Member => member;
@@ -18,7 +18,10 @@ internal abstract class EtcdConnection(int member, CallInvoker calls) : IDisposa
 
     public Auth.AuthClient Users { get; } = new(calls);
 
-    /// <summary>The second of the member's clock, because gRPC tells no time. Null where it does not answer in time.</summary>
+    /// <summary>
+    /// Returns the member's time with a resolution of one second, or null if it does not respond in time. This is a
+    /// separate request because gRPC responses carry no time.
+    /// </summary>
     public abstract Task<DateTimeOffset?> TimeAsync(TimeSpan bound, TimeProvider clock);
 
     public abstract void Dispose();

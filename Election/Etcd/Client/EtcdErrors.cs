@@ -41,7 +41,7 @@ internal sealed class EtcdErrors(EtcdOptions options, EtcdCertificates certifica
     {
         TimeoutException => string.Create(
             CultureInfo.InvariantCulture,
-            $"did not answer within {timeout.TotalMilliseconds:0} ms; " +
+            $"did not respond within {timeout.TotalMilliseconds:0} ms; " +
             $"check whether it is overloaded, stopped or unreachable"),
         RpcException refusal when EtcdFailure.IsRefusal(refusal) => DescribeRefusal(refusal),
         _ when Find<HttpRequestException>(failure) is not null || Find<IOException>(failure) is not null =>

@@ -4,12 +4,14 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>Leases of the server, which count whole seconds.</summary>
+/// <summary>Operations on etcd leases, whose TTL is in whole seconds.</summary>
 internal static class EtcdLease
 {
     public static long SecondsOf(TimeSpan lease) => (long)Math.Ceiling(lease.TotalSeconds);
 
-    /// <summary>A new lease of the duration, rounded up to seconds; none where the server would give a longer one.</summary>
+    /// <summary>
+    /// Creates a lease for the duration, rounded up to seconds. Throws if the server grants a longer one.
+    /// </summary>
     public static async ValueTask<(long Id, long SentAt)> GrantAsync(this EtcdCalls calls, TimeSpan duration, CancellationToken cancellationToken)
     {
         var wanted = new LeaseGrantRequest { TTL = SecondsOf(duration) };
@@ -21,7 +23,9 @@ internal static class EtcdLease
         throw calls.LeaseTooShort(granted.TTL, duration);
     }
 
-    /// <summary>When the request was sent that kept the lease; null when there is no such lease any more.</summary>
+    /// <summary>
+    /// Renews a lease. Returns the timestamp at which the request was sent, or null if the lease no longer exists.
+    /// </summary>
     public static async ValueTask<long?> KeepAliveAsync(this EtcdCalls calls, long lease, TimeSpan bound, CancellationToken cancellationToken)
     {
         var kept = await calls.AskAsync(KeepAlive(lease, calls.Clock), bound, cancellationToken);
@@ -29,12 +33,14 @@ internal static class EtcdLease
     }
 
     /// <summary>
-    /// Does a step and keeps a lease. A keep-alive alone proves nothing: a member that was etcd's leader and is stuck may answer it of itself,
-    /// while the others have elected another and let the lease end. A step is answered only by who is in touch with the majority; the same
-    /// member, asked next, is replaced after that step at the earliest, and a new leader gives each lease its whole duration again.
+    /// Executes a transaction and renews a lease. A keep-alive alone proves nothing: a stalled former etcd leader may
+    /// respond to it locally, while the other members have elected a new leader and let the lease expire. Only a member
+    /// that can reach the majority completes a transaction. If the same member then handles the keep-alive, it can only
+    /// have been replaced after the transaction, and a new etcd leader resets every lease to its full TTL.
     /// </summary>
     /// <returns>
-    /// From when on the lease lasts for its whole duration. Null if there is no such lease any more, or if <c>isHeld</c> rejects the step's result.
+    /// The response, and the timestamp from which the lease is valid for its full duration. The timestamp is null if
+    /// the lease no longer exists, or if <c>isHeld</c> rejects the transaction's result.
     /// </returns>
     public static async ValueTask<(Answer<TxnResponse> Done, long? KeptAt)> DoAndKeepAsync(
         this EtcdCalls calls, Txn step, long lease, TimeSpan bound, CancellationToken cancellationToken, Func<Answer<TxnResponse>, bool>? isHeld = null)
@@ -51,27 +57,33 @@ internal static class EtcdLease
     }
 
     /// <summary>
-    /// Whether a lease that was kept lasts for its whole duration from the earlier of both requests on, although they were on their way side
-    /// by side. Both answers bear the term of etcd's own leader up to which their member had applied its log: the keep-alive's before it went
-    /// to that leader, the other's after it was done. What was written was in the log before any later leader was elected, what was read was
-    /// confirmed by a majority that had no later leader yet; and such a one gives each lease its whole duration again. So only a keep-alive
-    /// from before that term proves nothing.
+    /// Returns whether a keep-alive that ran concurrently with a transaction proves that the lease is valid for its
+    /// full duration, counted from the earlier of the two requests.
     /// </summary>
+    /// <remarks>
+    /// Both responses carry the Raft term up to which their member had applied its log: the keep-alive's from before it
+    /// was forwarded to the etcd leader, the transaction's from after it completed. A write was in the log before any
+    /// later etcd leader was elected, and a read was confirmed by a majority that had no later leader yet. A later
+    /// leader resets every lease to its full TTL. Therefore, only a keep-alive from an earlier Raft term proves
+    /// nothing.
+    /// </remarks>
     public static bool WasKeptBeside(Answer<LeaseKeepAliveResponse> kept, Answer<TxnResponse> done) =>
         kept.Content is { TTL: > 0, Header: { } then } && done.Content.Header is { RaftTerm: > 0 } now && then.RaftTerm >= now.RaftTerm &&
-        // One connection may lead to a balancer before several.
+        // One connection may go through a load balancer to several members.
         kept.Connection == done.Connection && then.MemberId == now.MemberId;
 
-    /// <summary>Whether there still is such a lease.</summary>
+    /// <summary>Returns whether the lease still exists.</summary>
     public static async ValueTask<bool> LivesAsync(this EtcdCalls calls, long lease, TimeSpan bound, CancellationToken cancellationToken)
     {
         var asked = new LeaseTimeToLiveRequest { ID = lease };
         var answer = await calls.AskAsync((connection, head) => connection.Leases.LeaseTimeToLiveAsync(asked, head).ResponseAsync, bound, cancellationToken);
-        // In its last second it has 0; one that is gone has −1.
+        // The TTL is 0 during the last second, and -1 once the lease is gone.
         return answer.Content.TTL >= 0;
     }
 
-    /// <summary>Ends a lease with all its keys; a server that is away ends it in its time.</summary>
+    /// <summary>
+    /// Revokes a lease and deletes its keys. If the server is unavailable, the lease expires instead.
+    /// </summary>
     public static async ValueTask RevokeAsync(this EtcdCalls calls, long lease)
     {
         try
@@ -81,11 +93,14 @@ internal static class EtcdLease
         }
         catch (StoreUnavailableException)
         {
-            // It is gone already, or ends by itself: nobody keeps it.
+            // The lease is already gone, or it will expire because it is no longer renewed.
         }
     }
 
-    /// <summary>Null when it could not: the step beside it meets the same trouble, or goes on without it.</summary>
+    /// <summary>
+    /// Sends a keep-alive, and returns null if it fails. The concurrent transaction either reports the same error or
+    /// succeeds without it.
+    /// </summary>
     private static async Task<Answer<LeaseKeepAliveResponse>?> TryKeepAliveAsync(this EtcdCalls calls, long lease, TimeSpan bound, CancellationToken cancellationToken)
     {
         try
@@ -120,8 +135,8 @@ internal static class EtcdLease
     };
 
     /// <summary>
-    /// etcd counts a cancelled stream as a failed request, and ends a half-closed one with OK. The half-close must follow
-    /// the response, because etcd's gRPC proxy drops pending responses when it arrives.
+    /// etcd counts a canceled stream as a failed request, and ends a half-closed one with OK. The half-close must
+    /// follow the response, because etcd's gRPC proxy drops pending responses when it arrives.
     /// </summary>
     private static async Task CloseAsync(AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, TimeProvider clock)
     {

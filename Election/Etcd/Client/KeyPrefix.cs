@@ -3,17 +3,19 @@ using Google.Protobuf;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>What all keys of a store begin with at the server. Everything else here knows them without it.</summary>
+/// <summary>
+/// Adds the store's key prefix to requests and strips it from responses, so that all other code uses unprefixed keys.
+/// </summary>
 internal sealed class KeyPrefix(string text)
 {
     private readonly ByteString _prefix = ByteString.CopyFromUtf8(text);
 
-    /// <summary>The request with it before each key, and before the end of each range.</summary>
+    /// <summary>Returns the request with the prefix added to every key and range end.</summary>
     public TxnRequest Before(TxnRequest step)
     {
         if (_prefix.IsEmpty)
             return step;
-        // Who sends it may send it again.
+        // The caller may send the same request again, so it must not be modified.
         step = step.Clone();
         Put(step);
         return step;
@@ -23,7 +25,7 @@ internal sealed class KeyPrefix(string text)
     public WatchCreateRequest Before(WatchCreateRequest watch) =>
         _prefix.IsEmpty ? watch : new WatchCreateRequest(watch) { Key = Long(watch.Key), RangeEnd = LongEnd(watch.RangeEnd) };
 
-    /// <summary>Takes it from the keys of an answer.</summary>
+    /// <summary>Strips the prefix from the keys of a response.</summary>
     public void Cut(TxnResponse answer)
     {
         foreach (var key in answer.Responses.Where(r => r.ResponseRange is not null).SelectMany(r => r.ResponseRange.Kvs))

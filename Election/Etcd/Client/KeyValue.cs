@@ -4,12 +4,12 @@ using Etcdserverpb;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>A key as the server shows it; 0 where there is none.</summary>
+/// <summary>A key with its value and revisions. The revisions are 0 if the key does not exist.</summary>
 internal readonly record struct KeyValue(string Key, string Value, long Created, long Modified)
 {
     public static KeyValue Of(Mvccpb.KeyValue key) => new(key.Key.ToStringUtf8(), key.Value.ToStringUtf8(), key.CreateRevision, key.ModRevision);
 
-    /// <summary>What was written as its value; null where that is nothing, or somebody else's.</summary>
+    /// <summary>Parses a JSON value. Returns null if it is empty or was not written by this library.</summary>
     public static T? Read<T>(string? value, Func<JsonObject, T?> read)
         where T : class
     {
@@ -26,16 +26,16 @@ internal readonly record struct KeyValue(string Key, string Value, long Created,
 
 internal static class KeyValues
 {
-    /// <summary>0 where there is none.</summary>
+    /// <summary>Returns a numeric property, or 0 if it is missing.</summary>
     public static long Number(this JsonObject written, string name) => (long?)written[name] ?? 0;
 
-    /// <exception cref="FormatException">There is none.</exception>
+    /// <exception cref="FormatException">The property is missing.</exception>
     public static string Text(this JsonObject written, string name) => (string?)written[name] ?? throw new FormatException(name);
 
-    /// <summary>Of the n-th operation of a step, which was a read.</summary>
+    /// <summary>Returns the keys that the transaction's operation at the given index read.</summary>
     public static List<KeyValue> KeysOf(this Answer<TxnResponse> answer, int operation) =>
         answer.Content.Responses[operation].ResponseRange is { } range ? [.. range.Kvs.Select(KeyValue.Of)] : [];
 
-    /// <summary>The same for one key.</summary>
+    /// <summary>Returns the first key that the operation at the given index read, or the default value.</summary>
     public static KeyValue KeyOf(this Answer<TxnResponse> answer, int operation) => answer.KeysOf(operation).FirstOrDefault();
 }

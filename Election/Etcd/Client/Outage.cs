@@ -3,11 +3,11 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>
-/// Ends pauses when a server answers again. One request asks for the whole process: a server that comes back empty has forgotten its leaders, and
-/// each would have to ask all the time to hear of it soon.
+/// Ends retry delays as soon as the server responds again. One probe serves the whole process. A server that restarts
+/// empty has lost its leases, and without the probe every leader would have to poll constantly to find out quickly.
 /// </summary>
-/// <param name="clock">Of the node.</param>
-/// <param name="answers">Asks once.</param>
+/// <param name="clock">The node's clock.</param>
+/// <param name="answers">Probes the server once, and returns whether it responded.</param>
 internal sealed class Outage(TimeProvider clock, Func<Task<bool>> answers)
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(20);
@@ -16,7 +16,7 @@ internal sealed class Outage(TimeProvider clock, Func<Task<bool>> answers)
     private readonly HashSet<Wake> _pausing = [];
     private bool _asks;
 
-    /// <summary>Until a server answers, or the time is over.</summary>
+    /// <summary>Waits until the server responds or the maximum delay has elapsed.</summary>
     public async ValueTask PauseAsync(TimeSpan atMost)
     {
         var wake = new Wake(clock, atMost);

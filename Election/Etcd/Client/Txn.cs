@@ -4,23 +4,25 @@ using static Etcdserverpb.Compare.Types;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>One atomic step: comparisons, what is done when all hold, and what is done when one does not.</summary>
+/// <summary>
+/// Builds an etcd transaction: comparisons, the operations to run if all of them hold, and those to run otherwise.
+/// </summary>
 internal sealed class Txn
 {
     public TxnRequest Request { get; } = new();
 
-    /// <summary>A step without comparisons.</summary>
+    /// <summary>Creates a transaction without comparisons.</summary>
     public static Txn Of(params IEnumerable<RequestOp> operations) => new Txn().Then(operations);
 
-    /// <summary>Whether a key was created in a revision; 0 means that there is no such key.</summary>
+    /// <summary>Requires that the key was created at the revision. 0 requires that it does not exist.</summary>
     public Txn IfCreated(string key, long revision) => If(key, new Compare { Target = CompareTarget.Create, CreateRevision = revision });
 
-    /// <summary>Whether a key was last written in a revision; 0 means that there is no such key.</summary>
+    /// <summary>Requires that the key was last modified at the revision. 0 requires that it does not exist.</summary>
     public Txn IfModified(string key, long revision) => If(key, new Compare { Target = CompareTarget.Mod, ModRevision = revision });
 
     public Txn IfValue(string key, string value) => If(key, new Compare { Target = CompareTarget.Value, Value = ByteString.CopyFromUtf8(value) });
 
-    /// <summary>Whether nothing that begins so was written after a revision.</summary>
+    /// <summary>Requires that no key with the prefix was modified after the revision.</summary>
     public Txn IfNoneAfter(string prefix, long revision) => If(
         prefix, new Compare { Target = CompareTarget.Mod, Result = CompareResult.Less, ModRevision = revision + 1, RangeEnd = EtcdKeys.EndOf(prefix) });
 
@@ -41,12 +43,12 @@ internal sealed class Txn
 
     public static RequestOp Delete(string key) => new() { RequestDeleteRange = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8(key) } };
 
-    /// <summary>Another step, as one operation of this one.</summary>
+    /// <summary>Creates an operation that runs a nested transaction.</summary>
     public static RequestOp Inner(Txn step) => new() { RequestTxn = step.Request };
 
     public static RequestOp Get(string key) => new() { RequestRange = new RangeRequest { Key = ByteString.CopyFromUtf8(key) } };
 
-    /// <summary>All that begin so, in the order in which they were created; or the first few.</summary>
+    /// <summary>Reads the keys with the prefix in creation order, optionally only the first few.</summary>
     public static RequestOp GetAll(string prefix, int limit = 0) => new()
     {
         RequestRange = new RangeRequest

@@ -5,29 +5,29 @@ using Google.Protobuf;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>One change that a watch reported.</summary>
-/// <param name="Key">The key; without value and creation where it was deleted.</param>
-/// <param name="IsDeleted">Whether it is gone.</param>
+/// <param name="Key">The key. A deleted key has no value or creation revision.</param>
+/// <param name="IsDeleted">Whether the key was deleted.</param>
 internal readonly record struct WatchEvent(KeyValue Key, bool IsDeleted);
 
-/// <summary>A watch under way.</summary>
+/// <summary>A running watch on a key prefix.</summary>
 internal sealed class WatchStream : IDisposable
 {
     private readonly EtcdCalls _calls;
     private readonly Action<WatchEvent> _heard;
     private readonly Action _changed;
 
-    /// <summary>Never disposed, because it may be cancelled while the watch ends by itself.</summary>
+    /// <summary>Never disposed, because it may be canceled while the watch is ending on its own.</summary>
     private readonly CancellationTokenSource _ending = new();
 
     private readonly TaskCompletionSource _begun = new();
     private volatile StoreUnavailableException? _failure;
 
-    /// <summary>Watches the keys that begin so.</summary>
-    /// <param name="calls">To the server.</param>
-    /// <param name="prefix">How the keys begin.</param>
-    /// <param name="revision">From which revision on; 0 for from now on.</param>
-    /// <param name="heard">Told each change.</param>
-    /// <param name="changed">Called when the watch has begun, and when it has ended.</param>
+    /// <summary>Starts watching the keys with a prefix.</summary>
+    /// <param name="calls">The etcd client.</param>
+    /// <param name="prefix">The key prefix.</param>
+    /// <param name="revision">The first revision to report, or 0 to report only future changes.</param>
+    /// <param name="heard">Called for each change.</param>
+    /// <param name="changed">Called when the watch has started, and when it has ended.</param>
     public WatchStream(EtcdCalls calls, string prefix, long revision, Action<WatchEvent> heard, Action changed)
     {
         _calls = calls;
@@ -37,20 +37,20 @@ internal sealed class WatchStream : IDisposable
         _ = Apart.Start(() => RunAsync(what));
     }
 
-    /// <summary>Whether the server watches: whatever changes from then on is heard.</summary>
+    /// <summary>Whether the server has confirmed the watch. Every later change is reported.</summary>
     public bool HasBegun => _begun.Task.IsCompletedSuccessfully;
 
-    /// <summary>Why nothing will be heard any more; null while something may.</summary>
+    /// <summary>The error that ended the watch, or null while it is running.</summary>
     public StoreUnavailableException? Trouble => _failure;
 
-    /// <summary>Returns when the server watches.</summary>
+    /// <summary>Waits until the server has confirmed the watch.</summary>
     public Task BegunAsync(CancellationToken cancellationToken) => _begun.Task.WaitAsync(cancellationToken);
 
     public void Dispose() => _ = EndAsync();
 
     private async Task EndAsync()
     {
-        // Who ends it has more to do than to close a call.
+        // Cancel on another thread, so that closing the call does not delay the caller.
         await Task.Yield();
         _ending.Cancel();
     }
@@ -69,14 +69,14 @@ internal sealed class WatchStream : IDisposable
         }
         catch (Exception exception)
         {
-            // Whatever else it was: a watch that ends without saying so is waited for by its listeners for ever.
+            // Report every exception. Listeners would wait forever for a watch that ended without notifying them.
             failure = _calls.Error(
                 $"ended a watch ({exception.GetType().Name}: {ForeignText.Line(exception.Message)}); reconnecting");
         }
 
         _failure = failure;
         _begun.TrySetException(failure);
-        _ = _begun.Task.Exception; // Nobody may be waiting for the begin.
+        _ = _begun.Task.Exception; // Observe the exception, because the task may have no awaiter.
         _changed();
     }
 

@@ -1,10 +1,15 @@
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>How a leader gives its seat back: to whom it names, or to whoever asks first.</summary>
+/// <summary>
+/// Releases the leader's lease, either to a designated successor or to the first candidate that acquires it.
+/// </summary>
 internal static class HandOver
 {
-    /// <summary>Gives a seat back: by the step that names somebody, or, where there is none or it is refused, to whoever asks.</summary>
-    /// <returns>Whether somebody was named.</returns>
+    /// <summary>
+    /// Releases the lease with the transaction that designates a successor. If there is no such transaction or its
+    /// comparisons fail, releases it without a successor.
+    /// </summary>
+    /// <returns>Whether a successor was designated.</returns>
     public static async ValueTask<bool> GiveBackAsync(
         this EtcdCalls calls, string election, TermRecord record, Txn? naming, CancellationToken cancellationToken)
     {
@@ -15,8 +20,9 @@ internal static class HandOver
     }
 
     /// <summary>
-    /// The key given back and the record told so, in one step; an older attempt that was not done only loses its key. A request that
-    /// hung at one member may be done when the key is that of a later place: so that one stays.
+    /// Creates a transaction that deletes the leader's key and marks the term as released. If the term record has
+    /// changed since, it only deletes the key. It checks the key's creation revision, because a request that hung on
+    /// one member may be applied after the key was re-created for a later queue entry.
     /// </summary>
     public static Txn ToWhoeverAsks(this TermRecord record, string election) => new Txn()
         .IfCreated(record.Key, record.Created)
@@ -25,13 +31,14 @@ internal static class HandOver
         .Else(Txn.Inner(new Txn().IfCreated(record.Key, record.Created).Then(Txn.Delete(record.Key))));
 
     /// <summary>
-    /// The key given back and the successor's term begun, in one step: one write instead of two, one after the other. Only while the
-    /// successor stands where it stood, and nobody has come to the line whom the leader had not seen: who came may be better.
+    /// Creates a transaction that deletes the leader's key and starts the successor's term, which takes one write
+    /// instead of two sequential ones. It requires that the successor's entry is unchanged and that no candidate has
+    /// joined since the leader read the queue, because a new one may have a higher priority.
     /// </summary>
     /// <param name="record">The term that ends.</param>
-    /// <param name="election">Of which election.</param>
-    /// <param name="named">The term that begins.</param>
-    /// <param name="seenIn">The revision in which the leader saw the line.</param>
+    /// <param name="election">The election name.</param>
+    /// <param name="named">The successor's term.</param>
+    /// <param name="seenIn">The revision at which the leader read the queue.</param>
     public static Txn To(this TermRecord record, string election, TermRecord named, long seenIn) => new Txn()
         .IfCreated(record.Key, record.Created)
         .IfValue(EtcdKeys.Term(election), record.ToString())

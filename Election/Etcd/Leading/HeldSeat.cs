@@ -2,10 +2,15 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>A seat that was granted through this store: renewed by its lease, watched by its key and those behind it.</summary>
+/// <summary>
+/// A lease that was acquired through this store. It renews the etcd lease, and watches the leader's key and the queue.
+/// </summary>
 internal sealed class HeldSeat : IDisposable
 {
-    /// <summary>After so many watches that ended soon it is not the server that comes and goes: then there are pauses between them.</summary>
+    /// <summary>
+    /// More short-lived watches in a row than this are not explained by server restarts, so later ones wait for the
+    /// full retry period.
+    /// </summary>
     private const int MostBrief = 5;
 
     private readonly EtcdCalls _calls;
@@ -17,13 +22,13 @@ internal sealed class HeldSeat : IDisposable
     private volatile bool _isOld;
     private volatile bool _over;
 
-    /// <param name="calls">To the server.</param>
-    /// <param name="clock">Of the node.</param>
-    /// <param name="candidacy">Whose seat it is.</param>
-    /// <param name="record">Its term.</param>
-    /// <param name="anchoredAt">From when on trust is counted.</param>
-    /// <param name="seen">The seat with its line, as it was seen before the grant.</param>
-    /// <param name="givenBack">True where the leader before gave the seat back.</param>
+    /// <param name="calls">The etcd client.</param>
+    /// <param name="clock">The node's clock.</param>
+    /// <param name="candidacy">The candidate that holds the lease.</param>
+    /// <param name="record">The term.</param>
+    /// <param name="anchoredAt">The timestamp at which the trust window starts.</param>
+    /// <param name="seen">The election state and queue as read before the grant.</param>
+    /// <param name="givenBack">True if the previous leader released its lease.</param>
     public HeldSeat(
         EtcdCalls calls, TimeProvider clock, Candidacy candidacy, TermRecord record, long anchoredAt, SeatLook seen, bool? givenBack)
     {
@@ -41,12 +46,12 @@ internal sealed class HeldSeat : IDisposable
 
     public Term Term => Grant.Term;
 
-    /// <summary>How many stand behind the leader, as far as it was told.</summary>
+    /// <summary>The number of waiting candidates in the leader's latest snapshot of the queue.</summary>
     public int KnownBehind => _seen.Line.Count(p => p.Key != _record.Key);
 
     /// <summary>
-    /// Two requests, because none does both: the key is still the one that was granted, and the lease is kept. A lease
-    /// that is kept says nothing of a key that somebody deleted.
+    /// Checks that the leader's key is still the one that was granted, and renews the etcd lease. This takes two
+    /// requests, because a successful keep-alive does not reveal that the key was deleted.
     /// </summary>
     public async ValueTask<RenewAnswer> RenewAsync(TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
@@ -57,7 +62,7 @@ internal sealed class HeldSeat : IDisposable
 
     public async ValueTask ReleaseAsync(CancellationToken cancellationToken)
     {
-        // The end of its watch has time; who waits for the seat has not.
+        // Stop the watch only after the release, because the next candidate is waiting for the release.
         _over = true;
         try
         {
@@ -68,15 +73,19 @@ internal sealed class HeldSeat : IDisposable
             Dispose();
         }
 
-        // Nothing hangs on the lease any more. Revoked now, its write would be stored before the term of who follows.
+        // No key is attached to the etcd lease any more. Revoking it now would put that write ahead of the successor's
+        // term.
         _ = RevokeLaterAsync();
     }
 
-    /// <summary>The seat is lost; its lease must not go on living beside the next term.</summary>
+    /// <summary>
+    /// Revokes the etcd lease after leadership is lost, so that it does not survive into the next term.
+    /// </summary>
     public Task AbandonAsync()
     {
         Dispose();
-        // Who holds the seat hears of its loss first: whoever is next waits for as long as this lease lives.
+        // The delay lets the holder step down first, because the next candidate only waits while this etcd lease
+        // exists.
         return RevokeLaterAsync();
     }
 
@@ -93,14 +102,16 @@ internal sealed class HeldSeat : IDisposable
     }
 
     /// <summary>
-    /// Null where nobody can be given the seat by its name: nobody is there, or a better one stands behind who is next, or a foreign
-    /// candidate, or who is next is of a version that takes no term that it did not ask for.
+    /// Creates the transaction that hands over to the next candidate. Returns null if the queue is empty, if it
+    /// contains an external candidate or one with a higher priority than the next, or if the next candidate runs a
+    /// version that does not accept direct handovers.
     /// </summary>
     private Txn? Naming()
     {
         var seen = _seen;
         var behind = seen.Line.Where(p => p.Key != _record.Key).ToList();
-        // One of this very incarnation was left by an attempt that it has given up: nobody is there to take the term.
+        // An entry of this same incarnation is left over from an abandoned attempt, so no candidate would take the
+        // term.
         if (behind is not [{ Candidate: { } holder, Lease: { } lease, Seconds: > 0 } next, ..] || holder == _record.Holder ||
             behind.Exists(p => p.Candidate is null || p.Priority > next.Priority))
             return null;
@@ -111,19 +122,19 @@ internal sealed class HeldSeat : IDisposable
     }
 
     /// <summary>
-    /// Tells the candidate to renew at once when its key is deleted, and whenever the connection broke or came back: the
-    /// server behind it may have been restarted empty. The same watch tells that somebody came or went behind the leader.
+    /// Triggers an immediate renewal when the leader's key is deleted, and whenever the connection breaks or recovers,
+    /// because the server may have restarted empty. The same watch reports changes to the queue.
     /// </summary>
     private async Task WatchAsync()
     {
-        // The grant is told first: opening a watch takes its time.
+        // Opening a watch takes time, so let the grant be returned first.
         await Task.Yield();
         var brief = 0;
         for (var revision = _seen.Revision + 1; !_over; revision = 0)
         {
             var openedAt = _clock.GetTimestamp();
             using var watch = new WatchStream(_calls, EtcdKeys.Line(Term.Election), revision, Hear, _wake.Set);
-            // The history since the last watch may be compacted; what happened meanwhile the renewal finds.
+            // The history since the last watch may have been compacted. The renewal detects what happened in between.
             var isBack = revision == 0;
             while (watch.Trouble is null && !_over)
             {
@@ -150,7 +161,9 @@ internal sealed class HeldSeat : IDisposable
         }
     }
 
-    /// <summary>A picture that is not true any more harms nothing: a successor is named only where it still is.</summary>
+    /// <summary>
+    /// Rereads the queue. A stale snapshot is harmless, because the handover transaction checks that it is still valid.
+    /// </summary>
     private async ValueTask LookAsync()
     {
         _isOld = false;
@@ -160,13 +173,13 @@ internal sealed class HeldSeat : IDisposable
         }
         catch (StoreUnavailableException)
         {
-            // The renewals say what is wrong.
+            // The renewals report the error.
         }
     }
 
     private void Hear(WatchEvent told)
     {
-        // By the release of this very seat.
+        // Ignore the events that this lease's own release causes.
         if (_over)
             return;
         _isOld = true;

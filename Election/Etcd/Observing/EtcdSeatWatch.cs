@@ -1,6 +1,8 @@
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>Watches one seat: it looks once, and then passes on what this process hears of it.</summary>
+/// <summary>
+/// Observes one election. It reads the state once, and then publishes the updates of the process's cache.
+/// </summary>
 internal sealed class EtcdSeatWatch(EtcdCalls calls, TimeProvider clock, SeatCache cache, Func<WatchStream> watchTerms, ObservedSeat seat) : SeatWatch(seat, clock)
 {
     private WatchStream? _terms;
@@ -14,13 +16,13 @@ internal sealed class EtcdSeatWatch(EtcdCalls calls, TimeProvider clock, SeatCac
         {
             cache.Listen(this);
             _terms = watchTerms();
-            // First: whatever changes after the look is heard.
+            // Start the watch before the read, so that no later change is missed.
             await _terms.BegunAsync(BeginRequest());
         }
 
         if (_terms.Trouble is { } trouble)
             throw trouble;
-        // Heartbeats of this process look once a lease; one that has none looks here.
+        // This process's heartbeats read the state once per lease duration. A process without heartbeats reads it here.
         if (!woken)
             cache.Hear(SeatLook.Of(await calls.DoAsync(Txn.Of(SeatLook.Operations(Seat.Election, first: 1)), BeginRequest())));
         var (newest, staleAt) = cache.Newest;

@@ -2,10 +2,12 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>What a process knows of one seat: from every look at it, whoever looked, and from the watch of its term.</summary>
+/// <summary>
+/// The process's latest view of one election, updated by every read and by the watch on its term record.
+/// </summary>
 internal sealed class SeatCache(TimeProvider clock)
 {
-    /// <summary>For a foreign leader, whose lease nobody told: that of <c>etcdctl elect</c>.</summary>
+    /// <summary>The assumed TTL of an external leader, which is the default of <c>etcdctl elect</c>.</summary>
     private const long ForeignSeconds = 60;
 
     private readonly Lock _gate = new();
@@ -20,7 +22,10 @@ internal sealed class SeatCache(TimeProvider clock)
     private DateTimeOffset _foreignSince;
     private Sighting _sighting = new(null, 0);
 
-    /// <summary>The seat as it was last heard of, a new instance for each hearing; and when the next heartbeat is overdue.</summary>
+    /// <summary>
+    /// The latest state, which is a new instance after each update, and the timestamp at which the next heartbeat is
+    /// overdue.
+    /// </summary>
     public (Sighting Sighting, long StaleAt) Newest
     {
         get
@@ -45,7 +50,7 @@ internal sealed class SeatCache(TimeProvider clock)
             _listeners.Remove(listener);
     }
 
-    /// <summary>Whether the seat is known to have passed somebody who stood in the line.</summary>
+    /// <summary>Returns whether the head of the queue is known to have moved past an entry.</summary>
     public bool HasPassed(Place place)
     {
         lock (_gate)
@@ -56,7 +61,8 @@ internal sealed class SeatCache(TimeProvider clock)
     {
         lock (_gate)
         {
-            // An older revision is news from before, unless it was asked for after the newer one was heard: a store that lost its data.
+            // An older revision is stale, unless it was requested after the newer one arrived, which means that the
+            // store lost its data.
             if (look.Revision < _revision && look.AskedAt < _heardAt)
                 return;
             (_term, _first, _firstIsKnown, _revision) = (look.Term, look.First, true, look.Revision);
@@ -64,7 +70,7 @@ internal sealed class SeatCache(TimeProvider clock)
         }
     }
 
-    /// <summary>The watch told of a new record.</summary>
+    /// <summary>Applies a change to the term record that the watch reported.</summary>
     public void Hear(WatchEvent told)
     {
         lock (_gate)
@@ -77,7 +83,7 @@ internal sealed class SeatCache(TimeProvider clock)
         }
     }
 
-    /// <summary>Whoever listens has to look why.</summary>
+    /// <summary>Wakes all listeners, so that they check what has changed.</summary>
     public void WakeAll()
     {
         lock (_gate)
@@ -104,7 +110,10 @@ internal sealed class SeatCache(TimeProvider clock)
             : new Sighting(null, 0, _term is { Released: true });
     }
 
-    /// <summary>A foreign leader has no token; it is shown with one between the last term and the next, the same on every node.</summary>
+    /// <summary>
+    /// An external leader has no fencing token. It is reported with one between those of the last and the next term,
+    /// which is the same on every node.
+    /// </summary>
     private Leader Foreign(Place foreign)
     {
         if (_foreignKey != foreign.Key)

@@ -5,12 +5,14 @@ using Google.Protobuf;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>
-/// Names of keys. The line of an election is where <c>etcdctl elect</c> has it; everything else is kept under
-/// <c>election:</c>, which no election can be called.
+/// Builds key names. An election's queue uses the same keys as <c>etcdctl elect</c>. Everything else is stored under
+/// <c>election:</c>, which is not a valid election name.
 /// </summary>
 internal static class EtcdKeys
 {
-    /// <summary>Of the last terms of all elections, so that one watch of a process tells them all.</summary>
+    /// <summary>
+    /// The common prefix of all elections' term records, so that one watch per process covers them all.
+    /// </summary>
     public const string Terms = "election:term/";
 
     public static string Term(string election) => Terms + election;
@@ -29,7 +31,7 @@ internal static class EtcdKeys
 
     public static string Log(string election, string log) => Data(election) + "log/" + log;
 
-    /// <summary>The end of the range of all keys that begin so.</summary>
+    /// <summary>Returns the end of the range of all keys with the prefix.</summary>
     public static ByteString EndOf(string prefix)
     {
         // The last byte of UTF-8 is never 0xff.

@@ -3,14 +3,16 @@ using System.Text.Json.Nodes;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>A place in the line: whoever created its key first holds the seat.</summary>
-/// <param name="Key">Its key, <c>election/lease</c>.</param>
-/// <param name="Created">In which revision.</param>
-/// <param name="Candidate">Who stands there; null for a foreign candidate, such as <c>etcdctl elect</c>.</param>
-/// <param name="Priority">Higher is preferred; 0 for a foreign one.</param>
-/// <param name="Value">What a foreign candidate says of itself.</param>
+/// <summary>A stored entry of the queue. The entry whose key was created first holds the lease.</summary>
+/// <param name="Key">The key, <c>election/lease</c>.</param>
+/// <param name="Created">The key's creation revision.</param>
+/// <param name="Candidate">The candidate, or null for an external one such as <c>etcdctl elect</c>.</param>
+/// <param name="Priority">The priority. Higher is preferred, and external candidates have 0.</param>
+/// <param name="Value">The display name. For an external candidate, this is the value that it stored.</param>
 /// <param name="Address">The candidate's URL, or null.</param>
-/// <param name="Seconds">For how long its lease lasts; 0 where it does not say so, and must not be given a term that it did not ask for.</param>
+/// <param name="Seconds">
+/// The TTL of its lease, or 0 if the entry does not state one. Such a candidate does not accept direct handovers.
+/// </param>
 internal sealed record Place(
     string Key, long Created, CandidateId? Candidate, int Priority, string Value, string? Address = null, long Seconds = 0)
 {
@@ -33,15 +35,15 @@ internal sealed record Place(
     }
 
     /// <summary>
-    /// The least token of a term that begins at this place: above that of the last term and above what every foreign
-    /// leader between the two is shown with, because revisions of the line grow.
+    /// Returns the minimum token of a term that starts at this entry. It is above the last term's token and, because
+    /// revisions increase, above the token reported for any external leader in between.
     /// </summary>
     public long TokenAfter(TermRecord? last) => last is null ? Created : last.Token + Math.Max(1, Created - last.Created);
 
-    /// <summary>What a candidate writes at its place; <c>etcdctl elect</c> shows it.</summary>
+    /// <summary>Returns the value that a candidate stores in its entry, which <c>etcdctl elect</c> displays.</summary>
     public static string ValueOf(Candidacy candidacy) => new JsonObject
     {
-        // The priority as digits in whose order texts are: workers of earlier versions let the server compare it.
+        // The priority in a form that sorts as text, because earlier versions have the server compare it.
         ["rank"] = ((long)candidacy.Priority - int.MinValue).ToString("D10", CultureInfo.InvariantCulture),
         ["node"] = candidacy.Id.NodeId,
         ["incarnation"] = candidacy.Id.Incarnation,
@@ -50,7 +52,7 @@ internal sealed record Place(
         ["seconds"] = EtcdLease.SecondsOf(candidacy.LeaseDuration),
     }.ToJsonString();
 
-    /// <summary>The lease under which a waiter's key was put, which its name bears.</summary>
+    /// <summary>The ID of the etcd lease that the key is attached to, which is part of the key's name.</summary>
     public long? Lease =>
         long.TryParse(Key.AsSpan(Key.LastIndexOf('/') + 1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var lease) ? lease : null;
 }

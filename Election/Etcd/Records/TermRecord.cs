@@ -2,17 +2,21 @@ using System.Text.Json.Nodes;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>The last term of an election, kept without a lease: it outlives its holder's key.</summary>
-/// <param name="Token">Its fencing token.</param>
-/// <param name="Holder">Whose it is.</param>
+/// <summary>
+/// The last term of an election. It is stored without an etcd lease, so it outlives its holder's key.
+/// </summary>
+/// <param name="Token">The fencing token.</param>
+/// <param name="Holder">The candidate that holds the term.</param>
 /// <param name="Address">The holder's URL, or null.</param>
-/// <param name="Since">When it began, by the server's time.</param>
-/// <param name="Key">The holder's key in the line.</param>
-/// <param name="Created">The revision in which that key was created.</param>
-/// <param name="Lease">Which lease holds that key.</param>
-/// <param name="Seconds">For how long a silent holder keeps it.</param>
-/// <param name="First">The first token since the data began; an older one is of a life of the store that was lost.</param>
-/// <param name="Released">Whether it was given back.</param>
+/// <param name="Since">When the term started, by the server's clock.</param>
+/// <param name="Key">The holder's key in the queue.</param>
+/// <param name="Created">The revision at which that key was created.</param>
+/// <param name="Lease">The ID of the etcd lease that the key is attached to.</param>
+/// <param name="Seconds">The TTL of that lease.</param>
+/// <param name="First">
+/// The first token in the store's current data. An older token dates from before the store lost its data.
+/// </param>
+/// <param name="Released">Whether the term was released.</param>
 internal sealed record TermRecord(
     long Token,
     CandidateId Holder,
@@ -25,7 +29,7 @@ internal sealed record TermRecord(
     long First,
     bool Released)
 {
-    /// <summary>Null where there is none, or something else.</summary>
+    /// <summary>Parses a stored term. Returns null if the text is missing or is not a term record.</summary>
     public static TermRecord? Parse(string? text) => KeyValue.Read(text, term => new TermRecord(
         term.Number("token"),
         new CandidateId(term.Text("node"), term.Text("incarnation")),
@@ -38,7 +42,7 @@ internal sealed record TermRecord(
         term.Number("first"),
         (bool?)term["released"] == true));
 
-    /// <summary>The same text for the same term: the server compares it.</summary>
+    /// <summary>Serializes the term. The output must be deterministic, because transactions compare it.</summary>
     public override string ToString() => new JsonObject
     {
         ["token"] = Token,

@@ -4,10 +4,10 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>
-/// How a follower waits on etcd: a key with a lease in the line, a watch on the key before it, and nothing else.
-/// Whoever is first in the line makes way for better ones behind it, and then takes the term.
+/// A follower's entry in the etcd queue, which consists of a key with a lease and a watch on the preceding key. At the
+/// head of the queue, it yields to higher-priority candidates and then acquires the term.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "LeaveAsync ends its watch, and is always called.")]
+[SuppressMessage("Design", "CA1001", Justification = "LeaveAsync disposes the watch and is always called.")]
 internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatCache cache, Candidacy candidacy) : IPlaceInLine
 {
     private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
@@ -23,10 +23,10 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
 
     public Wake Wake { get; } = new(clock, candidacy.LeaseDuration / 10);
 
-    /// <summary>Once it is granted.</summary>
+    /// <summary>The acquired lease, or null until it is granted.</summary>
     public HeldSeat? Seat { get; private set; }
 
-    /// <summary>A waiter keeps its own lease less than twice a lease.</summary>
+    /// <summary>When the next keep-alive is due. A waiting candidate sends fewer than two per lease duration.</summary>
     private long KeepAt => _keptAt + (candidacy.LeaseDuration * 0.6).ToTicksOf(clock);
 
     public async ValueTask EnterAsync(CancellationToken cancellationToken)
@@ -36,7 +36,9 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
         _key = EtcdKeys.Place(candidacy.Election, _lease);
     }
 
-    /// <summary>The server is asked for the line only when what was waited for has come.</summary>
+    /// <summary>
+    /// Checks whether the lease can be acquired. It only rereads the queue once the awaited event has occurred.
+    /// </summary>
     public async ValueTask<Prospect> LookAsync(CancellationToken cancellationToken)
     {
         if (_look is null)
@@ -66,7 +68,10 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
         return Seat?.Grant;
     }
 
-    /// <summary>Takes the key, and a term that it holds by mistake, out of the way of others; what cannot be reached ends with the lease.</summary>
+    /// <summary>
+    /// Removes the key and releases any term that it holds unintentionally. If the server is unreachable, the key
+    /// expires with its lease.
+    /// </summary>
     public async ValueTask LeaveAsync(WaitEnd end)
     {
         cache.StopListening(Wake);
@@ -75,7 +80,8 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
             return;
         try
         {
-            // It may have been named in this very moment, or have taken a term without hearing of it.
+            // The candidate may have just been designated as successor, or have acquired a term whose response was
+            // lost.
             var look = SeatLook.Of(await calls.DoAsync(Txn.Of(SeatLook.Operations(candidacy.Election, first: 1)), CancellationToken.None, RequestBound.Leaving));
             if (IsOwn(look))
                 await calls.DoAsync(look.Term!.ToWhoeverAsks(candidacy.Election), CancellationToken.None, RequestBound.Leaving);
@@ -83,7 +89,7 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
         }
         catch (StoreUnavailableException)
         {
-            // The server is away: nobody keeps the lease any more.
+            // The server is unavailable. The lease is no longer renewed, so it will expire.
         }
     }
 
@@ -108,12 +114,12 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
 
     private async ValueTask<SeatLook> JoinAsync(CancellationToken cancellationToken)
     {
-        // The lease's id is in the name: a key that is there already was put by a request whose answer was lost.
+        // The key contains the lease ID, so an existing key was written by a request whose response was lost.
         var join = new Txn().IfCreated(_key, 0)
             .Then([Txn.Put(_key, Place.ValueOf(candidacy), _lease), .. SeatLook.Operations(candidacy.Election)])
             .Else([Txn.Get(_key), .. SeatLook.Operations(candidacy.Election)]);
         var look = Hear(SeatLook.Of(await calls.DoAsync(join, cancellationToken, _bound), 1));
-        // Left by this very incarnation, which has given up the attempts that put them there.
+        // These keys are left over from attempts that this same incarnation has abandoned.
         var orphans = look.Line.Where(p => p.Candidate == candidacy.Id && p.Key != _key).ToList();
         if (orphans.Count == 0)
             return look;
@@ -121,7 +127,9 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
         return await ReadAsync(cancellationToken);
     }
 
-    /// <summary>Looks at the seat and keeps the own lease: trust in a term is counted from then on.</summary>
+    /// <summary>
+    /// Reads the election state and renews this entry's lease. A term's trust window starts at this renewal.
+    /// </summary>
     private async ValueTask<SeatLook> ReadAsync(CancellationToken cancellationToken)
     {
         var (answer, keptAt) = await calls.DoAndKeepAsync(Txn.Of(SeatLook.Operations(candidacy.Election)), _lease, _bound, cancellationToken);
@@ -138,12 +146,14 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
     }
 
     /// <summary>
-    /// Whether the leader before has named this candidate as it gave its place back: there is nothing to be written any more. No
-    /// message of it proves that, because a member that is stuck tells late; the look does, beside which the own lease was kept.
+    /// Returns whether the previous leader designated this candidate as its successor, in which case nothing needs to
+    /// be written. A watch event does not prove this, because a stalled member delivers events late. A read together
+    /// with a renewal of this entry's lease does.
     /// </summary>
     /// <returns>
-    /// False also for a term that must not be: its token is not above what this candidate has seen, or a term that the server lost may
-    /// still be trusted in. Another one is taken then, as if nobody had been named.
+    /// False also if the term is unsafe: its token is not above all that this candidate has seen, or a term that the
+    /// server lost may still be in its trust window. The candidate then acquires a new term, as if it had not been
+    /// designated.
     /// </returns>
     private bool IsNamed(SeatLook look) =>
         IsOwn(look) && look.First?.Key == _key && look.Term!.Token > candidacy.HighestTokenOfOthers && _first.LostUntil(look.Term) is null;
@@ -153,13 +163,17 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
 
     private async ValueTask<SeatLook> GoBehindAsync(SeatLook look, CancellationToken cancellationToken)
     {
-        // In two steps, because one cannot delete a key and put it. A term that it was named for and does not want would keep the next one waiting.
+        // This takes two transactions, because one cannot both delete and put a key. A term that was handed to this
+        // candidate is released, because it would block the next one.
         var leave = IsOwn(look) ? look.Term!.ToWhoeverAsks(candidacy.Election) : new Txn().IfCreated(_key, _created).Then(Txn.Delete(_key));
         await calls.DoAsync(leave, cancellationToken, _bound);
         return await JoinAsync(cancellationToken);
     }
 
-    /// <summary>Takes the term. Not only the new leader's first write but its mere grant ends the writes of the terms before it.</summary>
+    /// <summary>
+    /// Acquires the term. It also writes the fence, so earlier terms are fenced off by the grant itself rather than by
+    /// the new leader's first write.
+    /// </summary>
     private async ValueTask<HeldSeat?> WriteTermAsync(SeatLook look, CancellationToken cancellationToken)
     {
         var token = FencingToken.Next(look.First!.TokenAfter(look.Term) - 1, candidacy.HighestToken, calls.Time.Microseconds);
@@ -171,7 +185,7 @@ internal sealed class EtcdPlaceInLine(EtcdCalls calls, TimeProvider clock, SeatC
             .Then(Txn.Put(termKey, term.ToString()), Txn.Put(EtcdKeys.Fence(candidacy.Election), new Fence(token, candidacy.Id).ToString()))
             .Else(Txn.Get(termKey), Txn.Get(_key));
         var answer = await calls.DoAsync(take, cancellationToken, _bound);
-        // It may have been done by a request whose answer was lost.
+        // An earlier request, whose response was lost, may already have written the term.
         return answer.Content.Succeeded || (answer.KeyOf(0).Value == term.ToString() && answer.KeyOf(1).Created == _created)
             ? new HeldSeat(calls, clock, candidacy, term, _keptAt, look, givenBack: look.Term is { Released: true } ? true : null)
             : null;

@@ -2,7 +2,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>What keeps who is first in the line from the seat.</summary>
+/// <summary>
+/// Decides whether the candidate at the head of the queue must yield or wait before it acquires the lease.
+/// </summary>
 internal sealed class FirstInLine(EtcdCalls calls, TimeProvider clock, Candidacy candidacy)
 {
     private readonly HashSet<string> _madeWayFor = [];
@@ -10,8 +12,9 @@ internal sealed class FirstInLine(EtcdCalls calls, TimeProvider clock, Candidacy
     private long _guardEnd;
 
     /// <summary>
-    /// Whether better ones wait right behind. Those behind a foreign candidate are not asked: it would be overtaken by
-    /// them, or led by them into a place that was not its turn. Each is made way for once: it may be dead.
+    /// Returns whether to yield to a higher-priority candidate. Candidates behind an external one are ignored, because
+    /// yielding to them would change the external candidate's turn. Each candidate is yielded to only once, because it
+    /// may be dead.
     /// </summary>
     public bool MakesWay(SeatLook look)
     {
@@ -20,13 +23,16 @@ internal sealed class FirstInLine(EtcdCalls calls, TimeProvider clock, Candidacy
         return best is not null && _madeWayFor.Add(best.Key);
     }
 
-    /// <summary>Until when somebody may trust in a term that the server has lost; null where nobody does.</summary>
+    /// <summary>
+    /// Returns the end of the trust window of any term that the server has lost, or null if there is none.
+    /// </summary>
     public long? LostUntil(TermRecord? record) =>
         candidacy.LostUntil(clock, token => record is not null && token >= record.First && token <= record.Token) is > long.MinValue and var until ? until : null;
 
     /// <summary>
-    /// Who is first may still have to wait: for the end of a term that a wiped server does not know any more, or for a
-    /// leader whose key is gone although its lease lives, because somebody deleted it: that leader still trusts.
+    /// Returns the timestamp until which the head of the queue must wait, or null. It waits for the end of a term that
+    /// a wiped server has lost, and for a leader whose key was deleted while its etcd lease still exists, because that
+    /// leader is still in its trust window.
     /// </summary>
     public async ValueTask<long?> BlockedUntilAsync(SeatLook look, TimeSpan bound, CancellationToken cancellationToken)
     {
@@ -35,7 +41,8 @@ internal sealed class FirstInLine(EtcdCalls calls, TimeProvider clock, Candidacy
         if (look.Term is not { Released: false } last || last.Holder == candidacy.Id ||
             !await calls.LivesAsync(last.Lease, bound, cancellationToken))
             return null;
-        // No renewal succeeds without the key, so its trust ends within a lease, however long its lease is kept.
+        // No renewal succeeds without the key, so the trust window ends within one lease duration even if the etcd
+        // lease is kept alive.
         if (_guarded != last.Token)
             (_guarded, _guardEnd) = (last.Token, clock.After(TimeSpan.FromSeconds(last.Seconds)));
         return clock.GetTimestamp() < _guardEnd ? Math.Min(_guardEnd, clock.After(candidacy.RetryPeriod)) : null;

@@ -2,7 +2,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>The key right before a waiter's own, watched from the revision in which it was seen.</summary>
+/// <summary>
+/// Watches the key directly ahead of a waiting candidate, starting at the revision at which it was read.
+/// </summary>
 internal sealed class Predecessor : IDisposable
 {
     private readonly SeatCache _cache;
@@ -22,7 +24,9 @@ internal sealed class Predecessor : IDisposable
         }
     }
 
-    /// <summary>The heartbeats of this process look at the first in the line as well: a watch may be dead.</summary>
+    /// <summary>
+    /// Whether the key is gone. This also uses the queue head that heartbeats read, because the watch may be dead.
+    /// </summary>
     public bool IsGone => _isDeleted || _cache.HasPassed(_place);
 
     public bool IsWatched => _watch.Trouble is null;

@@ -7,7 +7,9 @@ using AspireElection.AppHost.Servers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>A registry on this machine with one image: empty, and with the settings of the official .NET images.</summary>
+/// <summary>
+/// A local container registry with one empty image that has the settings of the official .NET images.
+/// </summary>
 internal sealed class BaseImageRegistry : IDisposable
 {
     private const string Json = "application/vnd.docker.distribution.manifest.v2+json";
@@ -64,7 +66,7 @@ internal sealed class BaseImageRegistry : IDisposable
         }
         catch (Exception exception) when (exception is HttpListenerException or ObjectDisposedException)
         {
-            // The test is over.
+            // The test has finished.
         }
     }
 

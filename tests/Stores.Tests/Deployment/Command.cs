@@ -5,18 +5,20 @@ using AspireElection.Tests.Mistakes;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>A program that is run to its end in the project's folder, as a user would.</summary>
+/// <summary>Runs a command to completion in the repository root, as a user would.</summary>
 internal static class Command
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(8);
 
-    /// <summary>As the tests were built; the other programs were built with them.</summary>
+    /// <summary>The build configuration of the tests, which the other projects were built with as well.</summary>
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Name;
 
-    /// <summary>What another project of the solution was built to.</summary>
+    /// <summary>Returns the path of the assembly that another project of the solution builds.</summary>
     public static string Built(string project) => Path.Combine(SourceFolder.Root, "artifacts", "bin", project, Configuration, $"{project}.dll");
 
-    /// <summary>The path of a tool that <c>eng/servers.sh</c> can fetch. Skips the test if the tool is unavailable.</summary>
+    /// <summary>
+    /// The path of a tool that <c>eng/servers.sh</c> can fetch. Skips the test if the tool is unavailable.
+    /// </summary>
     public static string Tool(string name) => Programs.Need(name, () => ServerExecutable.Find(name)).Path;
 
     public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(string program, string[] arguments, params (string Name, string? Value)[] variables)
@@ -45,11 +47,11 @@ internal static class Command
         }
     }
 
-    /// <summary>The output of one that has to succeed.</summary>
+    /// <summary>Runs a command, asserts that it succeeds, and returns its output.</summary>
     public static async Task<string> SucceedAsync(string program, string[] arguments, params (string Name, string? Value)[] variables)
     {
         var (exitCode, output, errors) = await RunAsync(program, arguments, variables);
-        Assert.True(exitCode == 0, $"{program} {string.Join(' ', arguments)} ended with {exitCode}:\n{output}\n{errors}");
+        Assert.True(exitCode == 0, $"{program} {string.Join(' ', arguments)} exited with code {exitCode}:\n{output}\n{errors}");
         return output;
     }
 }

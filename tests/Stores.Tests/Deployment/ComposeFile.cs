@@ -24,7 +24,7 @@ internal sealed class ComposeFile
         return new(reader.Deserialize<Document>(new MergingParser(new Parser(text))));
     }
 
-    /// <summary>What a service is told, with the password in the place of the variable that has to be given.</summary>
+    /// <summary>Returns a service's environment, with the password substituted for the required variable.</summary>
     public IReadOnlyDictionary<string, string> Environment(string service, string password) =>
         _document.Services[service].Environment.ToDictionary(v => v.Key, v => v.Value == _document.Password ? password : v.Value);
 

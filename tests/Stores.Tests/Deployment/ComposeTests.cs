@@ -4,12 +4,12 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary><c>deploy/compose.yaml</c>, and its workers without an engine.</summary>
+/// <summary>Tests <c>deploy/compose.yaml</c>, and runs its workers without a container engine.</summary>
 [Collection(SdkCommands.Name)]
 public sealed class ComposeTests
 {
     [Fact]
-    public async Task Compose_takes_the_file_and_asks_for_the_password()
+    public async Task Compose_accepts_the_file_and_requires_the_password()
     {
         var compose = Command.Tool("docker-compose");
         string[] check = ["-f", ComposeFile.Path, "config", "--quiet"];
@@ -20,7 +20,7 @@ public sealed class ComposeTests
     }
 
     [Fact, FullTier]
-    public async Task The_worker_of_the_highest_priority_leads_and_takes_over_when_it_comes_back()
+    public async Task The_highest_priority_worker_leads_and_takes_over_again_after_a_restart()
     {
         var file = ComposeFile.Read();
         Assert.Equal([Images.Dashboard, Images.Worker, Images.Worker, Images.Worker, "postgres:18"], file.Images.Order(StringComparer.Ordinal));
@@ -47,20 +47,20 @@ public sealed class ComposeTests
         started["worker-1"].Stop();
         Assert.Equal(0, await started["worker-1"].EndAsync());
         await LeadsAsync("worker-2");
-        // The web server does not warn of the image's port, which is heeded already.
+        // The worker already uses the image's port setting, so the web server must not warn about it.
         Assert.DoesNotContain(started.Values.SelectMany(w => w.Errors), l => l.Contains("HTTP_PORTS", StringComparison.Ordinal));
 
         WorkerProcess Start(string worker) => processes.Own(ContainerProcess.Start(
             Path.Combine(SourceFolder.Root, "artifacts", "publish", "Workers", Command.Configuration), "Workers.dll",
             file.Environment(worker, postgres.Password).ToDictionary(v => v.Key, v =>
-                // The one name that only the network of the containers knows.
+                // This is the only host name that resolves only in the container network.
                 v.Value.Replace("Host=postgres;", $"Host=127.0.0.1;Port={postgres.Port};", StringComparison.Ordinal))));
 
         Task LeadsAsync(string worker) => Wait.UntilAsync(
             () => started.All(w => IsLeader(w.Value) == (w.Key == worker)),
-            $"{worker} leads alone",
+            $"{worker} is the only leader",
             processes.Printed,
-            // A leader makes way for a better one after its first lease, which is of 10 s.
+            // A leader yields to a higher-priority candidate only after its first lease duration, which is 10 s.
             TimeSpan.FromMinutes(1));
     }
 

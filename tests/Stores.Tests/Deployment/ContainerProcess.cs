@@ -4,15 +4,19 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>
-/// A published program as its container would run it: with the variables of image and service alone, no home, and, where the
-/// tests may arrange that, as the image's user on a read-only file system with an empty temporary folder.
+/// Runs a published application as its container would: with only the variables of the image and the service, and no
+/// home directory. If the tests are privileged, it also runs as the image's user on a read-only file system with an
+/// empty temporary directory.
 /// </summary>
 internal static class ContainerProcess
 {
-    /// <summary>Mounts of its own: the program, then an empty folder for what is temporary, and nothing else may be written.</summary>
+    /// <summary>
+    /// Mounts the application and an empty temporary directory in a private namespace. Everything else is read-only.
+    /// </summary>
     private const string Arrange =
         """
-        mount --bind "$1" /mnt && mount -t tmpfs -o mode=1777 tmpfs /tmp && mount -t tmpfs -o ro tmpfs /dev/shm && mount -o remount,bind,ro / || exit 70
+        mount --bind "$1" /mnt && mount -t tmpfs -o mode=1777 tmpfs /tmp &&
+          mount -t tmpfs -o ro tmpfs /dev/shm && mount -o remount,bind,ro / || exit 70
         shift
         cd /mnt && exec setpriv --reuid=1654 --regid=1654 --clear-groups --no-new-privs "$@"
         """;

@@ -4,15 +4,15 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>The images that the SDK builds of worker and page.</summary>
+/// <summary>Tests the container images that the SDK builds for the worker and the election page.</summary>
 [Collection(SdkCommands.Name)]
 public sealed class ImageTests
 {
     [Fact, FullTier]
-    public Task The_image_of_a_worker_has_the_name_that_deployments_use_and_runs_without_root() => CheckAsync("Workers", Images.Worker);
+    public Task The_worker_image_has_the_name_that_deployments_use_and_runs_as_non_root() => CheckAsync("Workers", Images.Worker);
 
     [Fact, FullTier]
-    public Task So_does_that_of_the_page() => CheckAsync("Dashboard", Images.Dashboard);
+    public Task The_election_page_image_has_the_name_that_deployments_use_and_runs_as_non_root() => CheckAsync("Dashboard", Images.Dashboard);
 
     private static async Task CheckAsync(string project, string name)
     {

@@ -1,6 +1,6 @@
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>The names of the images, as projects, manifest and deploy/ have to agree on them.</summary>
+/// <summary>The image names, on which the projects, the manifest and <c>deploy/</c> must agree.</summary>
 internal static class Images
 {
     public const string Worker = "aspire-election-worker";

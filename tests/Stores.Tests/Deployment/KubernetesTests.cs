@@ -4,12 +4,12 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary><c>deploy/kubernetes/</c>, before a real API server without a cluster.</summary>
+/// <summary>Validates <c>deploy/kubernetes/</c> against a real API server without a cluster.</summary>
 [Collection(SharedKubernetes.Name)]
 public sealed class KubernetesTests(KubernetesServer server)
 {
     [Fact]
-    public async Task An_API_server_takes_every_resource()
+    public async Task The_API_server_accepts_every_resource()
     {
         using var home = new LockFolder();
         var taken = await Command.SucceedAsync(

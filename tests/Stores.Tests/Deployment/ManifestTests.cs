@@ -5,12 +5,15 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>What <c>--operation publish</c> writes for each store is complete, of no machine, and lets workers elect.</summary>
+/// <summary>
+/// Checks that the manifest that <c>--operation publish</c> writes for each store is complete, is not machine-specific,
+/// and lets workers elect a leader.
+/// </summary>
 public sealed class ManifestTests : IDisposable
 {
     private const string Secret = "0123456789abcdef0123456789abcdef";
 
-    /// <summary>Five topologies start beside other tests.</summary>
+    /// <summary>This is generous because five topologies start while other tests are running.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(1);
 
     private static readonly string[] s_workers = ["worker-1", "worker-2", "worker-3"];
@@ -22,13 +25,13 @@ public sealed class ManifestTests : IDisposable
     [Theory, FullTier]
     [InlineData("postgres", "ConnectionStrings__postgres")]
     [InlineData("quorum", "PEERS", "DATA_DIR", "ELECTION_CLUSTER_KEY")]
-    public Task The_containers_of_a_manifest_elect_through_its_store(string store, params string[] needed) => ElectAsync(store, needed);
+    public Task The_containers_of_a_postgres_or_quorum_manifest_elect_a_leader(string store, params string[] needed) => ElectAsync(store, needed);
 
     [Theory, FullTier]
     [InlineData("redis", "ConnectionStrings__redis")]
     [InlineData("etcd", "ConnectionStrings__etcd")]
     [InlineData("file", "LOCK_DIR")]
-    public Task And_through_each_other_one(string store, params string[] needed) => ElectAsync(store, needed);
+    public Task The_containers_of_a_redis_etcd_or_file_manifest_elect_a_leader(string store, params string[] needed) => ElectAsync(store, needed);
 
     private async Task ElectAsync(string store, string[] needed)
     {
@@ -64,12 +67,12 @@ public sealed class ManifestTests : IDisposable
         await using var started = new WorkerProcesses();
         started.AddRange(s_workers.Select(w => Start(manifest, w, "Workers")));
         await Wait.UntilAsync(() => started.Exists(w => w.BecameLeader), "one of the workers leads", started.Printed, s_limit);
-        // Each of the others sees it: they elect one and the same.
+        // Every other worker sees the leader, which shows that they share one election.
         await Wait.UntilAsync(
-            () => started.TrueForAll(w => w.BecameLeader || w.Output.Any(l => l.Contains("NEW LEADER", StringComparison.Ordinal))), "all know it", started.Printed, s_limit);
+            () => started.TrueForAll(w => w.BecameLeader || w.Output.Any(l => l.Contains("NEW LEADER", StringComparison.Ordinal))), "all workers see the leader", started.Printed, s_limit);
         started.Add(Start(manifest, "dashboard", "Dashboard"));
         await Wait.UntilAsync(
-            () => started[^1].Output.Any(l => l.StartsWith("Looking at ", StringComparison.Ordinal)), "the page looks at them", started.Printed, s_limit);
+            () => started[^1].Output.Any(l => l.StartsWith("Looking at ", StringComparison.Ordinal)), "the election page observes the workers", started.Printed, s_limit);
 
         IEnumerable<string> Ordered(IEnumerable<string> names) =>
             names.OrderBy(n => Array.IndexOf(needed, n)).ThenBy(n => n, StringComparer.Ordinal);
@@ -78,7 +81,7 @@ public sealed class ManifestTests : IDisposable
     [Theory]
     [InlineData(2, "--store mongo: allowed are redis, postgres, etcd, file or quorum", "--output-path", "FILE", "--store", "mongo")]
     [InlineData(2, "--output-path is not given; allowed: the file to write, such as manifest.json")]
-    public async Task A_wrong_flag_ends_with_its_code_and_one_line(int exitCode, string line, params string[] flags)
+    public async Task An_invalid_flag_exits_with_its_code_and_a_one_line_error(int exitCode, string line, params string[] flags)
     {
         var given = flags.Select(f => f == "FILE" ? Path.Combine(_folder, "none.json") : f);
         var told = await Command.RunAsync("dotnet", [Command.Built("AppHost"), "--operation", "publish", "--publisher", "manifest", .. given]);
@@ -87,21 +90,23 @@ public sealed class ManifestTests : IDisposable
     }
 
     [Fact]
-    public async Task A_manifest_that_cannot_be_written_is_a_failure()
+    public async Task Publishing_fails_if_the_manifest_cannot_be_written()
     {
         var (exitCode, _, _) = await Command.RunAsync(
             "dotnet", [Command.Built("AppHost"), "--operation", "publish", "--publisher", "manifest", "--output-path", "/dev/null/manifest.json"]);
         Assert.Equal(1, exitCode);
     }
 
-    /// <summary>With what the manifest says and what the image has, and nothing of this test's.</summary>
+    /// <summary>
+    /// Starts a process with only the environment of the manifest and the image, and none of this test's.
+    /// </summary>
     private WorkerProcess Start(PublishedManifest manifest, string container, string program)
     {
         var info = new ProcessStartInfo("dotnet", [Command.Built(program)]) { WorkingDirectory = _folder };
         info.Environment.Clear();
         info.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
         info.Environment["ASPNETCORE_HTTP_PORTS"] = "0";
-        // Each volume is a folder here: the same name, the same folder.
+        // Each volume becomes a directory, which is shared by all volumes with the same name.
         var volumes = manifest.Volumes(container).ToDictionary(v => v.Value, v => Directory.CreateDirectory(Path.Combine(_folder, v.Key)).FullName);
         return new WorkerProcess(info, manifest.Environment(container).Select(v => $"{v.Key}={volumes.GetValueOrDefault(v.Value, v.Value)}"));
     }

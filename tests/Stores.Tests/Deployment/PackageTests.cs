@@ -6,14 +6,14 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>The packages, installed outside the checkout by somebody who has nothing else.</summary>
+/// <summary>Installs the packages outside the repository, as a new user would.</summary>
 [Collection(SdkCommands.Name)]
 public sealed partial class PackageTests
 {
     private static readonly string[] s_packages = ["", ".Core", ".Redis", ".Postgres", ".Etcd", ".Kubernetes", ".Quorum", ".AspNetCore", ".Aspire"];
 
     [Fact]
-    public async Task The_program_of_the_readme_leads_on_redis_with_the_oldest_clients_that_the_packages_ask_for()
+    public async Task The_readme_example_leads_on_redis_with_the_oldest_supported_client_versions()
     {
         await using var redis = new RedisServer();
         var starting = redis.StartAsync();
@@ -21,7 +21,11 @@ public sealed partial class PackageTests
         var version = $"1.0.0-test.{Environment.ProcessId}";
         await Command.SucceedAsync("dotnet", ["pack", "AspireElection.sln", "--no-build", "-c", Command.Configuration, "-o", $"{folder.Path}/packages", $"-p:MinVerVersionOverride={version}", "-v", "q"]);
         Assert.Equal(s_packages.Select(p => $"AspireElection{p}.{version}.nupkg").Order(StringComparer.Ordinal), Directory.GetFiles($"{folder.Path}/packages", "*.nupkg").Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
-        await File.WriteAllTextAsync($"{folder.Path}/nuget.config", $"""<configuration><packageSources><add key="built" value="{folder.Path}/packages" /></packageSources></configuration>""");
+        await File.WriteAllTextAsync($"{folder.Path}/nuget.config", $"""
+            <configuration>
+              <packageSources><add key="built" value="{folder.Path}/packages" /></packageSources>
+            </configuration>
+            """);
         await File.WriteAllTextAsync($"{folder.Path}/App.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
@@ -50,7 +54,7 @@ public sealed partial class PackageTests
         await using var running = new WorkerProcess(
             new ProcessStartInfo("dotnet", $"\"{folder.Path}/built/App.dll\"") { WorkingDirectory = folder.Path }, [$"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0"]);
         await Wait.UntilAsync(
-            () => running.Output.Any(l => l.StartsWith("Only the leader says this.", StringComparison.Ordinal)), "it leads", () => string.Join('\n', running.Output.Concat(running.Errors)), WorkerProcess.StartTimeout);
+            () => running.Output.Any(l => l.StartsWith("Only the leader says this.", StringComparison.Ordinal)), "the application leads", () => string.Join('\n', running.Output.Concat(running.Errors)), WorkerProcess.StartTimeout);
         running.Stop();
         Assert.Equal(0, await running.EndAsync());
     }

@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>What the AppHost publishes, read as a deployment tool reads it.</summary>
+/// <summary>Reads the manifest that the AppHost publishes, as a deployment tool would.</summary>
 /// <param name="text">The manifest.</param>
-/// <param name="places">Where each container is reached.</param>
-/// <param name="secrets">The values of parameters.</param>
+/// <param name="places">The host and port of each container.</param>
+/// <param name="secrets">The parameter values.</param>
 internal sealed partial class PublishedManifest(
     string text, IReadOnlyDictionary<string, (string Host, int Port)> places, IReadOnlyDictionary<string, string> secrets)
 {
@@ -19,7 +19,7 @@ internal sealed partial class PublishedManifest(
 
     public string Image(string container) => _resources.GetProperty(container).GetProperty("image").GetString()!;
 
-    /// <summary>The volumes of a container: name and where it is mounted.</summary>
+    /// <summary>Returns the name and mount path of each of a container's volumes.</summary>
     public IReadOnlyDictionary<string, string> Volumes(string container) =>
         _resources.GetProperty(container).TryGetProperty("volumes", out var volumes)
             ? volumes.EnumerateArray().ToDictionary(v => v.GetProperty("name").GetString()!, v => v.GetProperty("target").GetString()!)
@@ -29,7 +29,7 @@ internal sealed partial class PublishedManifest(
     public Dictionary<string, string> Environment(string container) =>
         _resources.GetProperty(container).GetProperty("env").EnumerateObject().ToDictionary(v => v.Name, v => Resolve(v.Value.GetString()!));
 
-    /// <summary>Every text of the manifest resolves; one that does not ends in an exception.</summary>
+    /// <summary>Resolves every reference in the manifest, and throws if one is invalid.</summary>
     public void ResolveAll()
     {
         foreach (var reference in Reference().Matches(text).Where(r => !r.Value.Contains(".inputs.", StringComparison.Ordinal)))

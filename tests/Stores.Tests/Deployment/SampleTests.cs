@@ -6,17 +6,17 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>The programs of <c>samples/</c>, started as their first lines say.</summary>
+/// <summary>Runs the applications in <c>samples/</c> as their header comments describe.</summary>
 public sealed class SampleTests
 {
     [Fact]
-    public async Task The_nightly_job_migrates_its_database_and_waits_for_the_night()
+    public async Task The_nightly_job_sample_migrates_its_database_and_exits_cleanly()
     {
         await using var postgres = new PostgresServer();
         await postgres.StartAsync();
         await using var worker = Start("NightlyJob", $"ConnectionStrings__shop={postgres.ConnectionString}");
         await using var database = NpgsqlDataSource.Create(postgres.ConnectionString);
-        await UntilAsync(worker, "the table is there", async () =>
+        await UntilAsync(worker, "the table exists", async () =>
         {
             await using var found = database.CreateCommand("SELECT to_regclass('reports')::text");
             return await found.ExecuteScalarAsync() is "reports";
@@ -25,14 +25,14 @@ public sealed class SampleTests
     }
 
     [Fact]
-    public async Task Two_replicas_of_the_web_application_answer_as_one_leader()
+    public async Task The_web_sample_redirects_requests_from_the_follower_to_the_leader()
     {
         await using var redis = new RedisServer();
         await redis.StartAsync();
         await using var one = Start("WebApp", $"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0");
         await using var two = Start("WebApp", $"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0");
         using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false });
-        await UntilAsync(one, "one answers, and the other sends on to it", async () =>
+        await UntilAsync(one, "one replica responds and the other redirects to it", async () =>
         {
             if (one.Address is not { } first || two.Address is not { } second)
                 return false;
@@ -41,21 +41,21 @@ public sealed class SampleTests
             var (leads, follows, leader) = a.StatusCode == HttpStatusCode.OK ? (a, b, first) : (b, a, second);
             return leads.StatusCode == HttpStatusCode.OK && follows.StatusCode == HttpStatusCode.TemporaryRedirect && follows.Headers.Location!.AbsoluteUri == $"{leader}/reindex?all=1";
         });
-        await UntilAsync(one, "the page says who leads", async () =>
+        await UntilAsync(one, "the election page shows the leader", async () =>
             (await http.GetStringAsync(new Uri($"{one.Address}/election/"))) is var page && page.Contains(" has led shop since ", StringComparison.Ordinal) && !page.Contains("Run a drill", StringComparison.Ordinal));
-        await UntilAsync(two, "it is healthy", async () => await http.GetStringAsync(new Uri($"{two.Address}/health")) == "Healthy");
+        await UntilAsync(two, "the replica is healthy", async () => await http.GetStringAsync(new Uri($"{two.Address}/health")) == "Healthy");
         await EndAsync(one);
         await EndAsync(two);
     }
 
     [Fact]
-    public async Task The_console_program_works_and_ends_when_it_is_told()
+    public async Task The_console_sample_runs_its_work_and_exits_on_SIGINT()
     {
         using var folder = new LockFolder();
         // A shell's background job ignores SIGINT, its children inherit that, and .NET then installs no handler.
         await using var program = new WorkerProcess(
             new ProcessStartInfo("env", ["--default-signal=INT", "dotnet", Command.Built("ConsoleApp")]), [$"TMPDIR={folder.Path}"]);
-        await UntilAsync(program, "it works", () => Task.FromResult(program.Output.Any(l => l.EndsWith("I am the only one who works", StringComparison.Ordinal))));
+        await UntilAsync(program, "the sample runs its work", () => Task.FromResult(program.Output.Any(l => l.EndsWith("I am the only one who works", StringComparison.Ordinal))));
         Signal.Send(program.Id, 2);
         Assert.Equal(0, await program.EndAsync());
     }
@@ -72,7 +72,7 @@ public sealed class SampleTests
             }
             catch (HttpRequestException)
             {
-                // It is still starting.
+                // The application is still starting.
                 return false;
             }
         },

@@ -4,11 +4,11 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>An election is the same one for <c>etcdctl elect</c>.</summary>
+/// <summary>Checks that <c>etcdctl elect</c> and this store take part in the same election.</summary>
 public sealed class ControlTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task An_election_held_by_etcdctl_is_respected_and_its_holder_is_shown()
+    public async Task A_candidate_waits_behind_an_etcdctl_leader_and_reports_it_as_the_leader()
     {
         await using var foreign = Foreign("their-node");
         await Until(() => foreign.Output.Count == 2, "etcdctl leads");
@@ -20,19 +20,19 @@ public sealed class ControlTests(EtcdServer server) : EtcdTests(server)
         Assert.Null(seen.Leader.Address);
         Assert.Empty(seen.Leader.Incarnation);
         await Task.Delay(TestLeases.ForDirectCalls * 1.1);
-        Assert.False(waiting.IsCompleted, "the seat was taken from etcdctl");
+        Assert.False(waiting.IsCompleted, "the candidate acquired the lease while etcdctl held it");
 
         var resigned = BootClock.Instance.GetTimestamp();
         foreign.Stop();
         await foreign.EndAsync();
         var grant = await waiting.WaitAsync(Bound);
         Assert.True(grant.AnchoredAt >= resigned);
-        Assert.True(grant.Term.Token > seen.Leader.Term, "the token is above what the foreign leader was shown with");
+        Assert.True(grant.Term.Token > seen.Leader.Term, "the token must exceed the one reported for the external leader");
         await SightedAsync(store, s => s.Leader?.Term == grant.Term.Token);
     }
 
     [Fact]
-    public async Task An_election_held_here_is_respected_by_etcdctl_which_leads_after_it()
+    public async Task Etcdctl_waits_behind_the_leader_and_takes_over_after_the_release()
     {
         var store = Store();
         var held = await Acquire(store, Stand("node-1"));
@@ -41,26 +41,26 @@ public sealed class ControlTests(EtcdServer server) : EtcdTests(server)
         await UntilInLine(2);
         var behind = Campaign(store, Stand("node-2", priority: 9));
         await UntilInLine(3);
-        await Until(() => listening.Output.Any(l => l.Contains("\"node-1\"", StringComparison.Ordinal)), "etcdctl shows who leads");
+        await Until(() => listening.Output.Any(l => l.Contains("\"node-1\"", StringComparison.Ordinal)), "etcdctl shows the leader");
         Assert.Empty(foreign.Output);
 
         await store.ReleaseAsync(held.Term, Ending);
         await Until(() => foreign.Output.Contains("their-node"), "etcdctl leads");
-        Assert.False(behind.IsCompleted, "a foreign candidate lost its turn");
+        Assert.False(behind.IsCompleted, "a candidate overtook the external one");
         foreign.Stop();
         await foreign.EndAsync();
         await behind.WaitAsync(Bound);
     }
 
     [Fact]
-    public async Task A_worker_behind_etcdctl_names_it_on_its_page()
+    public async Task A_worker_reports_an_etcdctl_leader_on_its_endpoints()
     {
         await using var foreign = Foreign("host-7:foreign");
         await Until(() => foreign.Output.Count == 2, "etcdctl leads");
         await using var worker = await WorkerInProcess.StartAsync(
             $"--store etcd --node-id n1 --lease-duration {TestLeases.Short.TotalSeconds}s --lock-name {Election}", $"ConnectionStrings__etcd={Server.ConnectionString}");
         await Wait.UntilAsync(
-            async () => (await worker.GetAsync("/")).Text == "I am a follower and the leader is host-7:foreign", "the page names the foreign leader");
+            async () => (await worker.GetAsync("/")).Text == "I am a follower and the leader is host-7:foreign", "the worker reports the external leader");
         var leader = (await worker.JsonAsync("/election"))[0].GetProperty("leader");
         Assert.Equal(System.Text.Json.JsonValueKind.Null, leader.GetProperty("address").ValueKind);
         foreign.Stop();

@@ -4,13 +4,13 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>The conformance suite on a server of its own, which it restarts empty.</summary>
+/// <summary>Runs the conformance suite on a dedicated server, because the suite wipes it.</summary>
 public sealed class EtcdConformance(EtcdServer server)
     : StoreConformance<EtcdStore>, IClassFixture<EtcdServer>
 {
     protected override Func<Task>? Wipe => WipeAsync;
 
-    /// <summary>Who came first is first in the line.</summary>
+    /// <summary>Candidates with equal priority are ordered by arrival.</summary>
     protected override bool OrdersEqualsByNodeId => false;
 
     protected override bool RenewsForLonger => false;

@@ -6,12 +6,12 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>What tests ask of an etcd besides what its store does.</summary>
+/// <summary>Helpers that read and modify etcd directly, bypassing the store.</summary>
 internal static class EtcdFacts
 {
     public static EtcdStore Store(EtcdServer server) => new(EtcdOptions.Parse(server.ConnectionString), BootClock.Instance);
 
-    /// <summary>Candidates in the line that hold no term.</summary>
+    /// <summary>Counts the candidates in the queue that do not hold a term.</summary>
     public static async Task<int> CountWaitingAsync(EtcdServer server, string election)
     {
         using var calls = new EtcdCalls(EtcdOptions.Parse(server.ConnectionString), BootClock.Instance);
@@ -31,7 +31,7 @@ internal static class EtcdFacts
     internal static async Task RevokeAsync(EtcdCalls calls, long lease) =>
         await AskAsync(calls, (connection, head) => connection.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease }, head));
 
-    /// <summary>What the store itself does not ask.</summary>
+    /// <summary>Sends a request that the store itself never sends.</summary>
     internal static async Task<T> AskAsync<T>(EtcdCalls calls, Func<EtcdConnection, CallOptions, AsyncUnaryCall<T>> request) =>
         (await calls.AskAsync((connection, head) => request(connection, head).ResponseAsync, RequestBound.Longest, default)).Content;
 }

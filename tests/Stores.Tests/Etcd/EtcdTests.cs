@@ -9,10 +9,12 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Tests on one server that is theirs alone.</summary>
+/// <summary>The base class for test classes that each use a dedicated etcd server.</summary>
 public abstract class EtcdTests(EtcdServer server) : StoreFacts, IClassFixture<EtcdServer>
 {
-    /// <summary>How late a lease may expire on an idle machine: etcd checks for expired leases twice a second.</summary>
+    /// <summary>
+    /// How late a lease may expire on an idle machine: etcd checks for expired leases twice a second.
+    /// </summary>
     protected static readonly TimeSpan Lateness = TimeSpan.FromSeconds(1);
 
     private EtcdCalls? _admin;
@@ -27,7 +29,10 @@ public abstract class EtcdTests(EtcdServer server) : StoreFacts, IClassFixture<E
         _admin?.Dispose();
     }
 
-    /// <summary><c>etcdctl elect</c>, a candidate of another make, which prints key and value of each leader. Without a value it only listens.</summary>
+    /// <summary>
+    /// Starts <c>etcdctl elect</c> as an external candidate, which prints each leader's key and value. Without a value
+    /// it only listens.
+    /// </summary>
     internal WorkerProcess Foreign(string? value)
     {
         var found = Programs.Need("etcd", () => ServerExecutable.Find("etcdctl"));
@@ -42,10 +47,10 @@ public abstract class EtcdTests(EtcdServer server) : StoreFacts, IClassFixture<E
 
     internal Task<SeatLook> LookAsync() => EtcdFacts.LookAsync(Admin, Election);
 
-    /// <summary>Until so many stand in the line, whoever leads among them.</summary>
-    protected Task UntilInLine(int count) => Until(async () => (await LookAsync()).Line.Count == count, $"{count} stand in line");
+    /// <summary>Waits until the queue has the given number of entries, including the leader's.</summary>
+    protected Task UntilInLine(int count) => Until(async () => (await LookAsync()).Line.Count == count, $"the queue has {count} entries");
 
-    /// <summary>The first sighting that fits.</summary>
+    /// <summary>Observes the election until a sighting matches the predicate.</summary>
     protected async Task<Sighting> SightedAsync(EtcdStore store, Func<Sighting, bool> fits)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Ending);

@@ -3,12 +3,12 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Those who wait ask little.</summary>
+/// <summary>Checks that waiting candidates send few requests.</summary>
 public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : EtcdTests(server)
 {
     [Fact]
     [FullTier]
-    public async Task An_idle_follower_sends_three_requests_a_lease_at_most_its_presence_included()
+    public async Task An_idle_follower_sends_at_most_three_requests_per_lease_duration_including_heartbeats()
     {
         const int Leases = 6;
         var lease = TimeSpan.FromSeconds(2);
@@ -19,10 +19,10 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
             Election, Store(proxy.Address), new ElectionOptions { NodeId = "follower", LeaseDuration = lease });
         await follower.StartAsync();
         await UntilInLine(2);
-        await Until(() => follower.Members.Count == 2 && follower.Leader is not null, "it follows");
-        // Its second heartbeat comes at a random instant of its period.
+        await Until(() => follower.Members.Count == 2 && follower.Leader is not null, "the follower sees the leader and both members");
+        // The follower's second heartbeat comes at a random point in its period.
         await Task.Delay(lease);
-        // A machine that stalls makes the follower look once more. What it does at rest shows in one window of three.
+        // A stalled machine causes an extra read, so the idle rate only has to hold in one of three windows.
         var rate = double.MaxValue;
         for (var window = 0; window < 3 && rate > 3; window++)
         {
@@ -31,10 +31,10 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
             var leases = BootClock.Instance.GetElapsedTime(started) / lease;
             rate = (proxy.Asked.Count - before) / leases;
             output.WriteLine(string.Join(' ', proxy.Asked.Skip(before).Select(a => a.Method)));
-            output.WriteLine($"{proxy.Asked.Count - before} requests in {leases:0.00} leases: {rate:0.00} a lease");
+            output.WriteLine($"{proxy.Asked.Count - before} requests in {leases:0.00} lease durations: {rate:0.00} per lease duration");
         }
 
-        Assert.True(rate <= 3, $"{rate:0.00} requests a lease in the last of three windows");
+        Assert.True(rate <= 3, $"{rate:0.00} requests per lease duration in the last of three windows");
         Assert.True(leader.IsLeader);
         Assert.Equal("leader", follower.Leader?.NodeId);
     }
@@ -51,7 +51,7 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
             Assert.True(await watching[i].MoveNextAsync().AsTask().WaitAsync(Bound));
         }
 
-        // A look for each, and one watch.
+        // Expect one read per election, and one watch.
         await Until(() => proxy.Asked.Count >= 6, "the watch is open");
         Assert.Equal(6, proxy.Asked.Count);
         foreach (var observer in watching)

@@ -3,7 +3,9 @@ using Etcdserverpb;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>When a keep-alive proves something that was sent beside a step, not after it.</summary>
+/// <summary>
+/// Tests when a keep-alive that runs concurrently with a transaction, rather than after it, is valid.
+/// </summary>
 public sealed class KeptBesideTests
 {
     private static readonly EtcdOptions s_options = EtcdOptions.Parse("http://127.0.0.1:1");
@@ -14,19 +16,19 @@ public sealed class KeptBesideTests
     [Theory]
     [InlineData(ulong.MaxValue, 5UL, 2L, false, true)]
     [InlineData(ulong.MaxValue, 6UL, 2L, false, true)]
-    // A member that was etcd's leader and is stuck may answer of itself what the others do not know.
+    // A stalled former etcd leader may respond locally, without the other members' knowledge.
     [InlineData(ulong.MaxValue, 4UL, 2L, false, false)]
     [InlineData(1UL, 5UL, 2L, false, false)]
     [InlineData(ulong.MaxValue, 5UL, 2L, true, false)]
     [InlineData(ulong.MaxValue, 5UL, 0L, false, false)]
-    public Task A_keep_alive_beside_a_step_counts_where_its_member_was_not_behind(ulong member, ulong term, long time, bool elsewhere, bool counts)
+    public Task A_concurrent_keep_alive_is_valid_only_from_the_same_member_in_a_current_raft_term(ulong member, ulong term, long time, bool elsewhere, bool counts)
     {
         Assert.Equal(counts, EtcdLease.WasKeptBeside(Kept(member, term, time, elsewhere), Done(new() { MemberId = ulong.MaxValue, RaftTerm = 5 })));
         return Task.CompletedTask;
     }
 
     [Fact]
-    public void Without_a_term_in_its_head_an_answer_proves_nothing() =>
+    public void A_keep_alive_is_not_valid_if_the_response_headers_have_no_raft_term() =>
         Assert.False(EtcdLease.WasKeptBeside(Kept(0, 0, 2, elsewhere: false), Done(new())));
 
     private Answer<LeaseKeepAliveResponse> Kept(ulong member, ulong term, long time, bool elsewhere) =>

@@ -6,11 +6,11 @@ using Google.Protobuf;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Two applications that share an etcd and know nothing of each other.</summary>
+/// <summary>Tests independent applications that share one etcd.</summary>
 public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task With_a_prefix_of_its_own_each_has_its_own_leader_and_nothing_lies_elsewhere()
+    public async Task Stores_with_different_prefixes_elect_separate_leaders_and_write_only_prefixed_keys()
     {
         var options = EtcdOptions.Parse(Server.ConnectionString);
         await using var shop = new EtcdStore(options.WithPrefix("shop:"), BootClock.Instance);
@@ -39,6 +39,6 @@ public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
     [InlineData("shop")]
     [InlineData("a|b:")]
     [InlineData("election:")]
-    public void A_prefix_that_could_be_taken_for_an_election_is_refused(string prefix) =>
+    public void A_prefix_that_could_collide_with_election_keys_is_rejected(string prefix) =>
         Assert.Throws<ArgumentException>(() => EtcdOptions.Parse("http://localhost").WithPrefix(prefix));
 }

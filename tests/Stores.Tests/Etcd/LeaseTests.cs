@@ -3,7 +3,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>What a lease is worth, and when it is not.</summary>
+/// <summary>Tests the duration of etcd leases, and the ways in which a leader can lose one.</summary>
 public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
@@ -20,7 +20,7 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_lease_below_what_the_server_grants_is_refused_and_names_its_least()
+    public async Task A_lease_duration_below_the_server_minimum_fails_with_an_error_that_names_the_minimum()
     {
         await using var usual = EtcdServer.WithUsualTimes();
         await usual.StartAsync();
@@ -35,13 +35,13 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
             },
             "the server refuses the lease duration");
         Assert.Equal(
-            $"etcd 127.0.0.1:{usual.Port} grants no lease below 2 s, and the lease duration is 1 s; raise that to at least 2 s, or lower its --election-timeout",
+            $"etcd 127.0.0.1:{usual.Port} grants no lease below 2 s, and the lease duration is 1 s; increase the lease duration to at least 2 s, or lower etcd's --election-timeout",
             refused.Message);
-        await AcquireOnceBack(store, () => Stand("node-1", TimeSpan.FromMilliseconds(1500)), "did not answer");
+        await AcquireOnceBack(store, () => Stand("node-1", TimeSpan.FromMilliseconds(1500)), "did not respond");
     }
 
     [Fact]
-    public async Task A_revoked_lease_is_told_to_its_leader_at_once_and_lost()
+    public async Task Revoking_the_lease_notifies_the_leader_immediately_and_the_next_renewal_reports_lost()
     {
         var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var store = Store();
@@ -56,7 +56,7 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_deleted_key_is_lost_although_its_lease_is_kept()
+    public async Task A_renewal_reports_lost_if_the_key_was_deleted_although_the_etcd_lease_exists()
     {
         var store = Store();
         var grant = await Acquire(store, Stand("node-1"));
@@ -65,7 +65,7 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_key_that_somebody_put_again_is_not_the_one_that_was_granted()
+    public async Task A_renewal_reports_lost_if_the_key_was_deleted_and_recreated()
     {
         var store = Store();
         var grant = await Acquire(store, Stand("node-1"));
@@ -76,16 +76,16 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Who_is_next_after_a_deleted_key_waits_while_its_holder_may_trust()
+    public async Task After_the_leader_key_is_deleted_the_next_candidate_waits_out_the_trust_window()
     {
         var lease = TestLeases.ForDirectCalls;
         var store = Store();
         var silent = await Acquire(store, Stand("node-1", lease));
-        // It must check at least once in the lease's last second, in which etcd reports a TTL of 0.
+        // The next candidate must check at least once in the lease's last second, in which etcd reports a TTL of 0.
         var next = Campaign(Store(), new Candidacy(Election, Stand("node-2").Id, lease) { RetryPeriod = TimeSpan.FromMilliseconds(200) });
         await UntilInLine(2);
         await EtcdFacts.DeleteAsync(Admin, (await LookAsync()).Term!.Key);
         var after = await next.WaitAsync(Bound);
-        Assert.True(Between(silent.AnchoredAt, after.AnchoredAt) >= lease - TimeSpan.FromMilliseconds(2), "two trusted at one time");
+        Assert.True(Between(silent.AnchoredAt, after.AnchoredAt) >= lease - TimeSpan.FromMilliseconds(2), "the trust windows of two leaders overlapped");
     }
 }

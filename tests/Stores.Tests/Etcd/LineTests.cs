@@ -4,11 +4,11 @@ using Etcdserverpb;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>The line: who wakes, who makes way, who keeps its turn.</summary>
+/// <summary>Tests the queue: which candidate is woken, which one yields, and which one keeps its position.</summary>
 public sealed class LineTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task A_release_wakes_the_next_in_line_and_nobody_else()
+    public async Task A_release_wakes_only_the_next_candidate()
     {
         const int Waiters = 6;
         // No keep-alive may fall due while requests are counted.
@@ -26,7 +26,7 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
                 await UntilInLine(i + 2);
             }
 
-            await Until(() => proxies.All(p => p.Count("Watch") == 1), "all watch");
+            await Until(() => proxies.All(p => p.Count("Watch") == 1), "every candidate has a watch");
             var before = proxies.ConvertAll(p => p.Asked.Count);
             await leading.ReleaseAsync(held.Term, Ending);
             await waiting[0].WaitAsync(Bound);
@@ -42,7 +42,7 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_better_one_behind_a_foreign_candidate_is_not_made_way_for()
+    public async Task A_candidate_does_not_yield_to_a_higher_priority_one_behind_an_external_candidate()
     {
         var store = Store();
         var held = await Acquire(store, Stand("leader"));
@@ -55,7 +55,7 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
         await store.ReleaseAsync(held.Term, Ending);
         var first = await worse.WaitAsync(Bound);
         await store.ReleaseAsync(first.Term, Ending);
-        await Until(() => foreign.Output.Contains("foreign"), "the foreign candidate has its turn");
+        await Until(() => foreign.Output.Contains("foreign"), "the external candidate leads");
         Assert.False(better.IsCompleted);
         foreign.Stop();
         await foreign.EndAsync();
@@ -63,14 +63,14 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_dead_better_one_costs_its_lease_at_most()
+    public async Task A_dead_higher_priority_candidate_delays_the_election_by_at_most_its_lease_duration()
     {
         var lease = TestLeases.ForDirectCalls;
         var store = Store();
         var held = await Acquire(store, Stand("leader"));
         var worse = Campaign(store, Stand("worse", lease));
         await UntilInLine(2);
-        // A place that nobody keeps, as of a process that was killed.
+        // This entry is never renewed, as if its process had been killed.
         var (dead, _) = await Admin.GrantAsync(lease, default);
         await EtcdFacts.PutAsync(Admin, EtcdKeys.Place(Election, dead), Place.ValueOf(Stand("dead", priority: 9)), dead);
         await store.ReleaseAsync(held.Term, Ending);
@@ -78,14 +78,14 @@ public sealed class LineTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_watch_whose_history_is_compacted_ends_and_says_so()
+    public async Task A_watch_on_compacted_history_ends_with_an_error_that_names_the_cause()
     {
         var held = await Acquire(Store(), Stand("leader"));
         var look = await LookAsync();
         await EtcdFacts.PutAsync(Admin, "elsewhere", "");
         await EtcdFacts.AskAsync(Admin, (connection, head) => connection.Keys.CompactAsync(new CompactionRequest { Revision = look.Revision + 1 }, head));
-        using var watch = new WatchStream(Admin, look.Term!.Key, 1, _ => Assert.Fail("It was told something."), () => { });
-        await Until(() => watch.Trouble is not null, "it ends");
+        using var watch = new WatchStream(Admin, look.Term!.Key, 1, _ => Assert.Fail("The watch reported an event."), () => { });
+        await Until(() => watch.Trouble is not null, "the watch ends");
         Assert.Contains("compacted", watch.Trouble!.Message, StringComparison.Ordinal);
         Assert.Equal("leader", held.Term.Candidate.NodeId);
     }

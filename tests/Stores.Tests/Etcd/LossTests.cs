@@ -4,11 +4,11 @@ using Grpc.Net.Client;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>A server that loses its data, its connection or its members.</summary>
+/// <summary>Tests a server that loses its data, its connection or its members.</summary>
 public sealed class LossTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task Over_a_restart_into_nothing_tokens_grow_and_who_was_told_an_end_keeps_to_it()
+    public async Task After_a_data_loss_tokens_increase_and_a_candidate_waits_out_the_lease_it_observed()
     {
         var lease = TestLeases.ForDirectCalls;
         await using var own = new EtcdServer();
@@ -21,13 +21,13 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
 
         await own.RestartAsync(keepData: false);
         var after = await AcquireOnceBack(two, () => next);
-        Assert.True(Between(before.AnchoredAt, after.AnchoredAt) >= lease - TimeSpan.FromMilliseconds(2), "the seat was taken before the end that was told");
+        Assert.True(Between(before.AnchoredAt, after.AnchoredAt) >= lease - TimeSpan.FromMilliseconds(2), "the lease was acquired before the observed lease had expired");
         Assert.True(after.Term.Token > before.Term.Token);
         Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before.Term, lease, Ending));
     }
 
     [Fact]
-    public async Task A_term_outlives_a_server_that_is_killed_and_started_again()
+    public async Task A_term_survives_when_the_server_is_killed_and_restarted()
     {
         await using var own = new EtcdServer();
         await own.StartAsync();
@@ -36,12 +36,12 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         var grant = await Acquire(store, Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts)));
         own.Kill();
         await own.RestartAsync(keepData: true);
-        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the server that is back");
-        await Until(() => Volatile.Read(ref doubts) > 0, "the leader renews at once when the connection is back");
+        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the restarted server");
+        await Until(() => Volatile.Read(ref doubts) > 0, "the leader renews immediately after reconnecting");
     }
 
     [Fact]
-    public async Task The_next_endpoint_is_asked_where_one_refuses_and_where_one_hangs()
+    public async Task The_next_endpoint_is_used_if_one_refuses_connections_or_hangs()
     {
         await using var mute = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
         using var absent = new RefusingPort();
@@ -57,7 +57,7 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Of_a_cluster_of_three_the_leader_may_be_killed()
+    public async Task A_term_survives_when_the_raft_leader_of_a_three_member_cluster_is_killed()
     {
         // The lease duration bounds the time in which etcd must elect its own next leader.
         var lease = TimeSpan.FromSeconds(TimingBounds.Enforced ? 3 : 15);
@@ -70,13 +70,13 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
             await using var held = await leader.CampaignAsync().WaitAsync(Bound);
             await using var follower = new Candidate(Election, Store(addresses), new ElectionOptions { NodeId = "n2", LeaseDuration = lease });
             await follower.StartAsync();
-            await Until(() => follower.Leader is not null, "it follows");
+            await Until(() => follower.Leader is not null, "the follower sees the leader");
 
             EtcdServer? raftLeader = null;
             await Until(async () => (raftLeader = await LeaderOfAsync(members)) is not null, "etcd has a leader");
             raftLeader!.Kill();
             await Task.Delay(lease + TimeSpan.FromSeconds(3));
-            Assert.True(held.IsTrusted, "the term goes on over a change of etcd's own leader");
+            Assert.True(held.IsTrusted, "the term must survive a change of etcd's Raft leader");
             Assert.False(follower.IsLeader);
             await leader.ResignAsync().WaitAsync(Bound);
             await follower.UntilLeadingAsync().WaitAsync(Bound + lease);

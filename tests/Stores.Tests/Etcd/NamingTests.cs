@@ -5,17 +5,20 @@ using Etcdserverpb;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Who gives its seat back names its successor: when it does, when it must not, and what whoever is named makes of it.</summary>
+/// <summary>
+/// Tests direct handover: when a releasing leader designates its successor, when it must not, and how the successor
+/// responds.
+/// </summary>
 public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task A_release_begins_the_term_of_who_stands_right_behind_in_one_write()
+    public async Task A_release_starts_the_term_of_the_next_candidate_in_one_write()
     {
         var (leading, held, waiting) = await LeadBeforeAsync(Store(), Stand("next"), priority: 5);
         var before = (await LookAsync()).Revision;
         await leading.ReleaseAsync(held.Term, Ending);
         var grant = await waiting.WaitAsync(Bound);
-        // Key, term and fence are of one revision; nothing was written after it.
+        // The key, the term and the fence changed in one revision, and nothing was written afterward.
         var look = await LookAsync();
         Assert.Equal(before + 1, look.Revision);
         Assert.Equal(before + 1, look.TermModified);
@@ -25,7 +28,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Who_was_named_and_is_dead_costs_its_lease_at_most()
+    public async Task A_dead_successor_delays_the_election_by_at_most_its_lease_duration()
     {
         var lease = TestLeases.ForDirectCalls;
         var leading = Store();
@@ -42,7 +45,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Who_is_named_as_it_leaves_gives_the_term_back()
+    public async Task A_candidate_that_is_designated_while_it_cancels_releases_the_term()
     {
         var leading = Store();
         var held = await Acquire(leading, Stand("leader"));
@@ -59,7 +62,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         var leaving = store.AcquireAsync(Stand("leaving"), leave.Token).AsTask();
         await UntilInLine(2);
         await UntilKnownAsync(leading, 1);
-        // It hears of its term, and cannot ask whether it is true.
+        // The candidate is notified of its term, but cannot send the read that confirms it.
         proxy.ToServer.Hold();
         await leading.ReleaseAsync(held.Term, Ending);
         await told.WaitAsync(Bound);
@@ -72,25 +75,25 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
             !TimingBounds.Enforced && Clock.GetElapsedTime(canceled) >= RequestBound.Leaving * 0.9,
             "The machine stalled for the second in which a canceled campaign releases its term.");
         await UntilInLine(0);
-        Assert.True((await LookAsync()).Term is { Released: true, Holder.NodeId: "leaving" }, "it was named and did not give the term back");
+        Assert.True((await LookAsync()).Term is { Released: true, Holder.NodeId: "leaving" }, "the designated successor did not release the term");
     }
 
     [Fact]
-    public async Task A_better_one_that_the_leader_has_not_heard_of_is_not_passed_over()
+    public async Task A_handover_does_not_skip_a_higher_priority_candidate_that_the_leader_has_not_seen()
     {
         var (leading, line) = (Store(), EtcdKeys.Line(Election));
         var held = await Acquire(leading, Stand("leader", priority: 7));
         var record = (await LookAsync()).Term!;
         var worse = await PutAsync("worse", TimeSpan.FromMinutes(1));
-        // Those whose names come after and before the leader's own, of which it is told neither.
+        // These keys sort after and before the leader's key. The leader's snapshot includes neither.
         foreach (var better in (string[])[line + "zz", line + "!"])
         {
             var seenIn = (await LookAsync()).Revision;
             await EtcdFacts.PutAsync(Admin, better, Place.ValueOf(Stand("better", priority: 3)));
-            Assert.False(await NameAsync(record, worse, seenIn), "a better one was passed over");
+            Assert.False(await NameAsync(record, worse, seenIn), "a higher-priority candidate was skipped");
             var look = await LookAsync();
-            Assert.True(look.Term is { Released: true, Holder.NodeId: "leader" }, "it was given back to whoever asks");
-            // As it was, for the other one.
+            Assert.True(look.Term is { Released: true, Holder.NodeId: "leader" }, "the term must be released without a successor");
+            // Restore the initial state for the next iteration.
             await EtcdFacts.DeleteAsync(Admin, better);
             await EtcdFacts.PutAsync(Admin, record.Key, "leader");
             await EtcdFacts.PutAsync(Admin, EtcdKeys.Term(Election), record.ToString());
@@ -98,21 +101,22 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
             await EtcdFacts.PutAsync(Admin, EtcdKeys.Term(Election), record.ToString());
         }
 
-        // And nobody better: its own rank does not count.
+        // Without a new candidate the handover succeeds, regardless of the leader's own priority.
         Assert.True(await NameAsync(record, worse));
         Assert.Equal(RenewAnswer.Lost, await leading.RenewAsync(held.Term, TimeSpan.FromMinutes(1), Ending));
     }
 
     [Fact]
-    public async Task Who_follows_a_term_that_was_given_back_is_the_first_in_the_line()
+    public async Task After_a_release_without_a_successor_only_the_head_of_the_queue_acquires_the_lease()
     {
         var older = await PutAsync("older", TimeSpan.FromMinutes(1));
         var before = await PutAsync("before", TimeSpan.FromMinutes(1));
         await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString);
         var waiting = await CampaignBehindAsync(proxy, "next", 3);
         var left = await LeaveAsync(before);
-        // It was tried and refused by the time that the older one is watched; whoever takes it wrongly has it by then.
-        await Until(() => waiting.IsCompleted || proxy.Asked.Any(a => a.Method == "Watch" && WatchRequest.Parser.ParseFrom(a.Message).CreateRequest.Key.ToStringUtf8() == older.Key), "it waits behind the older one");
+        // Once the candidate watches the older entry, any attempt to acquire the lease has been rejected. A candidate
+        // that wrongly succeeds has completed by then.
+        await Until(() => waiting.IsCompleted || proxy.Asked.Any(a => a.Method == "Watch" && WatchRequest.Parser.ParseFrom(a.Message).CreateRequest.Key.ToStringUtf8() == older.Key), "the candidate waits behind the older entry");
         Assert.Equal(left, (await LookAsync()).TermModified);
         await EtcdFacts.DeleteAsync(Admin, older.Key);
         Assert.Equal("next", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
@@ -121,21 +125,21 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public async Task Nobody_is_named_by_a_term_that_is_over_or_at_a_place_that_is_another_now(bool over, bool moved)
+    public async Task A_handover_fails_if_the_term_has_ended_or_the_successor_key_was_recreated(bool over, bool moved)
     {
         await Acquire(Store(), Stand("leader"));
         var record = (await LookAsync()).Term!;
         var next = await PutAsync("next", TimeSpan.FromMinutes(1));
         if (over)
             await EtcdFacts.PutAsync(Admin, EtcdKeys.Term(Election), (record with { Token = record.Token + 1 }).ToString());
-        // Of the same name, and put anew since: the oldest of all, where one looks at nothing else.
+        // Simulate a key that has been re-created since: it has the same name but a different creation revision.
         var named = moved ? next with { Created = next.Created - 1 } : next;
         Assert.False(await NameAsync(record, named));
         Assert.Equal(moved, (await LookAsync()).Term!.Released);
     }
 
     [Fact]
-    public async Task A_seat_whose_leader_lost_its_key_is_given_to_nobody()
+    public async Task A_handover_fails_if_the_leader_key_was_deleted()
     {
         await Acquire(Store(), Stand("leader"));
         var record = (await LookAsync()).Term!;
@@ -146,7 +150,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Who_has_seen_a_higher_token_than_the_one_it_is_given_takes_a_higher_one()
+    public async Task A_successor_that_has_seen_a_higher_token_acquires_a_term_above_it()
     {
         var remembering = Stand("next");
         remembering.SawToken(FencingToken.Max / 2);
@@ -156,9 +160,9 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Who_is_named_over_a_term_that_may_be_trusted_in_still_waits_for_its_end()
+    public async Task A_successor_still_waits_out_the_trust_window_of_a_term_that_the_server_lost()
     {
-        // An earlier life of the data, of which one candidate alone has heard.
+        // Simulate a term from before a data loss, which only one candidate has observed.
         var other = Stand("other");
         var key = EtcdKeys.Place(Election, 1);
         var lost = new TermRecord(5, other.Id, null, DateTimeOffset.UnixEpoch, key, 1, 1, Seconds: 3, First: 5, Released: false);
@@ -172,11 +176,11 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
 
         var (leading, held, waiting) = await LeadBeforeAsync(Store(), next);
         await leading.ReleaseAsync(held.Term, Ending);
-        Assert.True((await waiting.WaitAsync(Bound)).AnchoredAt >= seen.EndsAt, "two may trust at one time");
+        Assert.True((await waiting.WaitAsync(Bound)).AnchoredAt >= seen.EndsAt, "the trust windows of two leaders may overlap");
     }
 
     [Fact]
-    public async Task The_last_words_of_who_named_a_successor_are_kept_and_nothing_else()
+    public async Task After_a_handover_the_old_leader_can_write_only_its_note_until_the_successor_writes()
     {
         var next = Store();
         var (leading, held, waiting) = await LeadBeforeAsync(next, Stand("next"));
@@ -191,7 +195,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         Assert.Equal([new("handover/end", "goodbye"), new("job", "3")], (await next.ReadAsync(Election, "", Ending)).OrderBy(v => v.Key));
     }
 
-    /// <summary>A leader that knows of one candidate behind it.</summary>
+    /// <summary>Sets up a leader that has seen one waiting candidate.</summary>
     private async Task<(EtcdStore Leading, Grant Held, Task<Grant> Waiting)> LeadBeforeAsync(EtcdStore store, Candidacy next, int priority = 0)
     {
         var leading = Store();
@@ -202,7 +206,9 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         return (leading, held, waiting);
     }
 
-    /// <summary>By a leader that has seen the line in a revision; else as it is now.</summary>
+    /// <summary>
+    /// Hands over as a leader that read the queue at the given revision, which defaults to the current one.
+    /// </summary>
     private async Task<bool> NameAsync(TermRecord record, Place next, long? seenIn = null)
     {
         seenIn ??= (await LookAsync()).Revision;
@@ -210,7 +216,10 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         return await Admin.GiveBackAsync(Election, record, record.To(Election, named, seenIn.Value), default);
     }
 
-    /// <summary>A candidate behind whoever stands there, which is told of terms as well, as every candidate of the library is.</summary>
+    /// <summary>
+    /// Starts a candidate at the end of the queue. Its store also watches term records, as that of every real candidate
+    /// does.
+    /// </summary>
     private async Task<Task<Grant>> CampaignBehindAsync(GrpcProxy proxy, string node, int inLine)
     {
         var store = Store(proxy.Address);
@@ -221,8 +230,8 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
     }
 
     /// <summary>
-    /// The leader that stood there gives its term back, and then its place: who waits is told of the first by one watch and of the
-    /// second by another, and has to hear of the term first.
+    /// Simulates a leader that releases its term and then deletes its key. A waiting candidate learns of these through
+    /// separate watches, and must see the term first.
     /// </summary>
     private async Task<long> LeaveAsync(Place leader)
     {
@@ -234,7 +243,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         return left;
     }
 
-    /// <summary>A place that nobody keeps, as of a process that was killed.</summary>
+    /// <summary>Creates an entry that is never renewed, as if its process had been killed.</summary>
     private async Task<Place> PutAsync(string node, TimeSpan lease)
     {
         var (id, _) = await Admin.GrantAsync(lease, default);
@@ -243,7 +252,7 @@ public sealed class NamingTests(EtcdServer server) : EtcdTests(server)
         return (await LookAsync()).Line.Single(p => p.Key == key);
     }
 
-    /// <summary>Until the leader was told of so many behind it.</summary>
+    /// <summary>Waits until the leader has seen the given number of waiting candidates.</summary>
     private Task UntilKnownAsync(EtcdStore store, int behind) =>
-        Until(() => store.KnownBehind(Election) == behind, $"the leader knows of {behind} behind it");
+        Until(() => store.KnownBehind(Election) == behind, $"the leader has seen {behind} waiting candidates");
 }

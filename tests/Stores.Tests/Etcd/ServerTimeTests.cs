@@ -4,11 +4,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>A server tells the second, the node's clock what is in it, and no more.</summary>
+/// <summary>The server provides the time to the second, and the node's clock only contributes the fraction.</summary>
 public sealed class ServerTimeTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task A_term_is_numbered_by_the_time_of_the_server()
+    public async Task The_fencing_token_is_based_on_the_server_time()
     {
         await using var store = new EtcdStore(EtcdOptions.Parse(Server.ConnectionString), new OffsetClock(TimeSpan.Zero, TimeSpan.FromHours(-5)));
         var grant = await Acquire(store, Stand("node-1"));
@@ -20,7 +20,7 @@ public sealed class ServerTimeTests(EtcdServer server) : EtcdTests(server)
     [InlineData(0)]
     [InlineData(5)]
     [InlineData(-5)]
-    public void A_node_whose_clock_is_wrong_by_hours_is_wrong_by_less_than_a_second(int hours)
+    public void The_server_time_is_accurate_to_a_second_if_the_node_clock_is_off_by_hours(int hours)
     {
         var clock = new OffsetClock(TimeSpan.Zero, TimeSpan.FromHours(hours));
         var time = new ServerTime(clock);

@@ -4,14 +4,14 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>A member that hangs, and later does or says what is of the past.</summary>
+/// <summary>Tests a member that hangs, and later applies stale requests or returns stale responses.</summary>
 public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task A_lease_is_not_kept_at_a_member_that_does_not_answer_a_read()
+    public async Task A_renewal_moves_to_the_next_member_if_one_responds_to_keep_alives_but_not_to_reads()
     {
         var stuck = false;
-        // A former leader of etcd that is stuck answers keep-alives of itself, and no read.
+        // A stalled former etcd leader responds to keep-alives locally, but never to reads.
         await using var stale = await GrpcProxy.StartAsync(Server.ConnectionString, async (method, _) =>
         {
             if (!Volatile.Read(ref stuck))
@@ -29,10 +29,10 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_member_that_refuses_as_a_learner_is_left()
+    public async Task The_client_switches_away_from_a_learner_that_rejects_requests()
     {
         await using var learner = await GrpcProxy.StartAsync(
-            Server.ConnectionString, (_, _) => throw new RpcException(new Status(StatusCode.FailedPrecondition, "in other words each version")));
+            Server.ConnectionString, (_, _) => throw new RpcException(new Status(StatusCode.FailedPrecondition, "the wording differs between versions")));
         var store = Store($"{learner.Address},{Server.ConnectionString}");
         var grant = await Acquire(store, Stand("node-1"));
         var asked = learner.Asked.Count;
@@ -41,13 +41,13 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_write_that_hung_and_was_done_elsewhere_does_not_come_again_after_a_later_one()
+    public async Task A_delayed_duplicate_of_a_retried_write_does_not_overwrite_a_later_write()
     {
         var hung = new TaskCompletionSource<TxnRequest>(TaskCreationOptions.RunContinuationsAsynchronously);
         var holds = false;
         await using var slow = await GrpcProxy.StartAsync(Server.ConnectionString, async (method, message) =>
         {
-            // The write, not the look before it.
+            // Block the write, not the read that precedes it.
             if (Volatile.Read(ref holds) && method == "Txn" && TxnRequest.Parser.ParseFrom(message) is { Compare.Count: > 0 } write && hung.TrySetResult(write))
                 await Task.Delay(Timeout.Infinite, Ending);
             return null;
@@ -63,13 +63,13 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task An_older_term_of_the_same_candidate_is_watched_no_more()
+    public async Task Campaigning_again_stops_the_watch_of_the_previous_term()
     {
         var doubts = 0;
         var store = Store();
         var candidacy = Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts));
         var first = await Acquire(store, candidacy);
-        // It ended in silence; its key is taken away when its candidate stands again.
+        // The first term is never released. Its key is deleted when the candidate campaigns again.
         var second = await Acquire(store, candidacy);
         Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(first.Term, candidacy.LeaseDuration, Ending));
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(second.Term, candidacy.LeaseDuration, Ending));

@@ -7,14 +7,16 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>What a person is told of a server that is away, unfit, or refuses: never the password.</summary>
+/// <summary>
+/// Tests the errors for a server that is unavailable, unsuitable or rejects requests. They never contain the password.
+/// </summary>
 public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
 {
     private const string Secret = "s3cret-of-root";
     private const string Wrong = "not-the-password";
 
     [Fact]
-    public async Task To_look_whether_a_slow_server_is_back_cuts_no_other_request()
+    public async Task Probing_a_slow_server_does_not_abort_other_requests()
     {
         await using var proxy = new TcpProxy(Server.Port);
         using var calls = new EtcdCalls(EtcdOptions.Parse($"http://127.0.0.1:{proxy.Port}"), BootClock.Instance);
@@ -27,7 +29,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_server_that_is_away()
+    public async Task An_unreachable_server_is_reported_with_advice()
     {
         using var absent = new RefusingPort();
         await AssertFailsAsync(
@@ -36,7 +38,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_server_without_its_gateway_is_as_good()
+    public async Task A_server_without_the_grpc_gateway_is_supported()
     {
         await using var without = EtcdServer.With("--enable-grpc-gateway=false");
         await without.StartAsync();
@@ -44,16 +46,16 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_server_that_says_nothing()
+    public async Task An_unresponsive_server_is_reported_as_a_timeout()
     {
         await using var mute = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
         await AssertFailsAsync(
             $"http://127.0.0.1:{mute.Port}",
-            "did not answer within 5000 ms; check whether it is overloaded, stopped or unreachable");
+            "did not respond within 5000 ms; check whether it is overloaded, stopped or unreachable");
     }
 
     [Fact]
-    public async Task A_web_server()
+    public async Task A_web_server_is_reported_as_not_being_etcd()
     {
         await using var web = new LoopbackListener(async stream =>
             await stream.WriteAsync("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray()));
@@ -61,7 +63,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_server_that_speaks_no_tls() =>
+    public async Task Https_to_a_server_without_tls_is_reported_with_advice() =>
         await AssertFailsAsync($"https://127.0.0.1:{Server.Port}", "use http:// if it does not use TLS");
 
     [Fact]
@@ -93,7 +95,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task Users_and_passwords()
+    public async Task Authentication_errors_are_reported_and_valid_credentials_survive_a_restart()
     {
         await using var own = new EtcdServer();
         await own.StartAsync();
@@ -115,14 +117,14 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
         var store = Store($"http://root:{Secret}@127.0.0.1:{own.Port}");
         var grant = await Acquire(store, Stand("node-1"));
         Assert.Equal("node-1", (await SightedAsync(store, s => s.Leader is not null)).Leader?.NodeId);
-        // A server that was restarted knows no token that it gave before, as if all had expired.
+        // A restarted server rejects all earlier tokens, as if they had expired.
         await own.RestartAsync(keepData: true);
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), Ending));
         await store.ReleaseAsync(grant.Term, Ending);
     }
 
     [Fact]
-    public void A_certificate_that_is_not_there_is_said_before_anything_is_asked()
+    public void A_missing_ca_file_is_reported_when_the_store_is_created()
     {
         var wrong = Assert.Throws<ArgumentException>(() => Store("https://127.0.0.1:1;CaFile=/nowhere/ca.pem"));
         Assert.StartsWith("etcd 127.0.0.1:1: CaFile cannot be loaded: ", wrong.Message, StringComparison.Ordinal);
@@ -133,7 +135,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     [InlineData("http://a:1,http://b", "a:1, b:2379", null, null)]
     [InlineData("https://u:p%40x@a:1,https://b:2", "a:1, b:2", "u", "p@x")]
     [InlineData("http://a:1;username=u;PASSWORD=p=q", "a:1", "u", "p=q")]
-    public void A_connection_string_is_read(string text, string shown, string? user, string? password)
+    public void A_valid_connection_string_is_parsed(string text, string shown, string? user, string? password)
     {
         var options = EtcdOptions.Parse(text);
         Assert.Equal((shown, user, password), (options.ToString(), options.Username, options.Password));
@@ -147,7 +149,7 @@ public sealed class TroubleTests(EtcdServer server) : EtcdTests(server)
     [InlineData("http://a:1;Nothing=1")]
     [InlineData("http://a:1;Password")]
     [InlineData("http://a:1;Password=hidden;Password=hidden")]
-    public void A_connection_string_that_cannot_be_read_is_not_repeated(string text)
+    public void An_invalid_connection_string_is_rejected_without_echoing_it(string text)
     {
         var wrong = Assert.Throws<FormatException>(() => EtcdOptions.Parse(text));
         Assert.DoesNotContain("hidden", wrong.ToString(), StringComparison.Ordinal);

@@ -4,14 +4,14 @@ using AspireElection.Tests.Core;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Elections in etcd as a user adds them to a host.</summary>
+/// <summary>Tests adding an etcd election to a host, as a user would.</summary>
 public sealed class UseEtcdTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public Task Hosts_that_name_its_address_follow_each_other() => TwoHosts.FollowEachOtherAsync(election => election.UseEtcd(Server.ConnectionString));
+    public Task Two_hosts_configured_with_an_etcd_address_lead_in_turn() => TwoHosts.FollowEachOtherAsync(election => election.UseEtcd(Server.ConnectionString));
 
     [Fact]
-    public void An_address_that_cannot_be_read_is_told_where_it_is_written()
+    public void UseEtcd_rejects_an_invalid_address_immediately_without_echoing_the_password()
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
         var wrong = Assert.Throws<FormatException>(() => builder.AddElection("jobs").UseEtcd("etcd:2379;Password=geheim"));

@@ -16,20 +16,20 @@ internal sealed class CrowdProcess(string name, string store, string connection,
 
     public Task StandsAsync(TimeSpan limit) => SaysAsync("standing", limit);
 
-    /// <summary>How many of its candidates lead now.</summary>
+    /// <summary>Returns how many of the process's candidates currently lead.</summary>
     public Task<int> CountAsync() => NumberAsync("count");
 
-    /// <summary>How many members each of its candidates knows at least.</summary>
+    /// <summary>Returns the lowest number of members that any of the process's candidates knows.</summary>
     public Task<int> MembersAsync() => NumberAsync("members");
 
-    /// <summary>All its leaders resign; returns when they have.</summary>
+    /// <summary>Makes all leaders in the process resign, and waits until they have.</summary>
     public Task ResignAsync(TimeSpan limit)
     {
         Order("resign");
         return SaysAsync("resigned", limit);
     }
 
-    /// <summary>All its leaderships so far.</summary>
+    /// <summary>Returns all leadership periods of the process so far.</summary>
     public async Task<IReadOnlyList<CrowdReign>> ReportAsync()
     {
         Order("report");

@@ -6,7 +6,9 @@ using StackExchange.Redis;
 
 namespace AspireElection.Load;
 
-/// <summary>Many candidates, and many elections: one leader each, handed over and taken over, with few requests.</summary>
+/// <summary>
+/// Checks that many candidates and elections keep one leader each through handover and failover, with few requests.
+/// </summary>
 [Collection(FaultTestsAlone.Name)]
 public sealed class LoadTests(ITestOutputHelper output)
 {
@@ -17,7 +19,7 @@ public sealed class LoadTests(ITestOutputHelper output)
     private readonly Dictionary<(string Election, string Node, long Term), CrowdReign> _reigns = [];
 
     [Fact, FullTier]
-    public async Task A_thousand_candidates_in_one_election_on_redis()
+    public async Task Redis_supports_1000_candidates_in_one_election()
     {
         await using var server = new RedisServer();
         await server.StartAsync();
@@ -25,7 +27,7 @@ public sealed class LoadTests(ITestOutputHelper output)
     }
 
     [Fact, FullTier]
-    public async Task Two_thousand_elections_in_one_process_on_redis()
+    public async Task Redis_supports_2000_elections_in_one_process()
     {
         await using var server = new RedisServer();
         await server.StartAsync();
@@ -33,7 +35,7 @@ public sealed class LoadTests(ITestOutputHelper output)
     }
 
     [Fact, FullTier]
-    public async Task Two_hundred_candidates_in_one_election_on_postgres()
+    public async Task Postgres_supports_200_candidates_in_one_election()
     {
         await using var server = new PostgresServer();
         await server.StartAsync();
@@ -41,7 +43,7 @@ public sealed class LoadTests(ITestOutputHelper output)
     }
 
     [Fact, FullTier]
-    public async Task Five_hundred_elections_in_one_process_on_postgres()
+    public async Task Postgres_supports_500_elections_in_one_process()
     {
         await using var server = new PostgresServer();
         await server.StartAsync();
@@ -59,21 +61,21 @@ public sealed class LoadTests(ITestOutputHelper output)
                 crowds.Add(new CrowdProcess($"p{i}", store, ConnectionOf(server), elections, candidates, lease));
             await Task.WhenAll(crowds.Select(c => c.StandsAsync(StartLimit)));
             await UntilAllLedAsync(crowds, elections, StartLimit);
-            Say($"{store}: {elections} elections, {processes * candidates} candidates each: all led after", RunClock.Now - began);
+            Say($"{store}: {elections} elections, {processes * candidates} candidates each: every election had a leader after", RunClock.Now - began);
 
             await QuietAsync(server, crowds, elections, elections * processes * candidates, lease, requests);
 
             began = RunClock.Now;
             await (await MostLeadingAsync(crowds)).ResignAsync(ChangeLimit);
             await UntilAllLedAsync(crowds, elections, ChangeLimit);
-            Say("resigned and all led again after", RunClock.Now - began);
+            Say("handover of the resigned leaders took", RunClock.Now - began);
 
             var most = await MostLeadingAsync(crowds);
             await ReportAsync(crowds);
             var killed = most.Kill();
             crowds.Remove(most);
             await UntilAllLedAsync(crowds, elections, ChangeLimit);
-            Say("the process with most leaders was killed and all led again after", RunClock.Now - killed);
+            Say("failover of the process with the most leaders took", RunClock.Now - killed);
 
             await ReportAsync(crowds);
             output.WriteLine($"processes: {string.Join("; ", crowds.Select(c => c.Size))}");
@@ -87,21 +89,24 @@ public sealed class LoadTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Nothing changes for a lease, and nobody asks more than it has to.</summary>
+    /// <summary>
+    /// Asserts that no leader changes for one lease duration, and that the request count stays within its budget.
+    /// </summary>
     private async Task QuietAsync(RealServer server, List<CrowdProcess> crowds, int elections, int candidates, TimeSpan lease, Func<Task<long>> requests)
     {
-        // Those that came last have still to find their place, and all others to hear of them.
-        await Wait.UntilAsync(async () => (await Task.WhenAll(crowds.Select(c => c.MembersAsync()))).Min() >= candidates / elections, "everybody knows everybody", within: StartLimit);
+        // The last candidates may still be joining the queue, and the others have yet to see them.
+        await Wait.UntilAsync(async () => (await Task.WhenAll(crowds.Select(c => c.MembersAsync()))).Min() >= candidates / elections, "every candidate sees all members", within: StartLimit);
         await ReportAsync(crowds);
         var before = (Terms: _reigns.Count, Requests: await requests());
         await Task.Delay(lease);
         var perLease = await requests() - before.Requests;
-        // Redis: a heartbeat of each candidate, and half of one for the phase. PostgreSQL counts transactions: a heartbeat and the
-        // cleaning of its pooled session, and each ten seconds a wait that ended and a look who holds the seat; and a session
-        // that waits tells the statistics of what it did before, its start among it, only when that wait has ended.
+        // Redis counts one heartbeat per candidate, plus half of one for the phase. PostgreSQL counts transactions: a
+        // heartbeat and the reset of its pooled session, and every ten seconds a timed-out wait and a read of the lease
+        // holder. A waiting session also reports its earlier statistics, including its startup, only when the wait
+        // ends.
         var most = candidates * (server is RedisServer ? 1.5 : 8) + elections * 6 + 50;
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {perLease:0} requests a lease in rest, at most {most:0} allowed"));
-        Assert.True(perLease <= most, $"{perLease} requests a lease; at most {most}");
+        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {perLease:0} requests per lease duration while idle, at most {most:0} allowed"));
+        Assert.True(perLease <= most, $"{perLease} requests per lease duration; at most {most} are allowed");
         await ReportAsync(crowds);
         Assert.True(_reigns.Count == before.Terms, string.Join('\n', _reigns.Values.Where(r => r.End != "leads").Take(20)));
     }
@@ -113,7 +118,7 @@ public sealed class LoadTests(ITestOutputHelper output)
     }
 
     private static Task UntilAllLedAsync(List<CrowdProcess> crowds, int elections, TimeSpan limit) => Wait.UntilAsync(
-        async () => (await Task.WhenAll(crowds.Select(c => c.CountAsync()))).Sum() == elections, "all elections are led", within: limit);
+        async () => (await Task.WhenAll(crowds.Select(c => c.CountAsync()))).Sum() == elections, "every election has a leader", within: limit);
 
     private static async Task<CrowdProcess> MostLeadingAsync(List<CrowdProcess> crowds)
     {
@@ -127,7 +132,8 @@ public sealed class LoadTests(ITestOutputHelper output)
         Assert.Equal(elections, elected.Count);
         var violations = elected.SelectMany(e => RecordingOf(e).Violations().Select(v => $"{e.Key}: {v}")).ToList();
         Assert.True(violations is [], string.Join('\n', violations.Take(20)));
-        // The first, one by a resign, one by a kill; some more where a seat was passed on in between. More would be flapping.
+        // Expect the first term, one after the resignation, one after the kill, and a few for handovers in between.
+        // More would be flapping.
         output.WriteLine($"  {_reigns.Count} terms in all");
         Assert.True(_reigns.Count <= elections * 4 + 4, $"{_reigns.Count} terms in {elections} elections");
     }
@@ -145,11 +151,11 @@ public sealed class LoadTests(ITestOutputHelper output)
         return recording;
     }
 
-    /// <summary>The sessions of the candidates come on top of those of the pool.</summary>
+    /// <summary>Limits the pool, because the candidates' sessions are in addition to the pooled ones.</summary>
     private static string ConnectionOf(RealServer server) =>
         server is PostgresServer ? server.ConnectionString + ";Maximum Pool Size=20" : server.ConnectionString;
 
-    /// <summary>Requests of clients, not the commands within scripts.</summary>
+    /// <summary>Counts client requests, not the commands that scripts run.</summary>
     private static async Task<long> RequestsOfRedisAsync(RedisServer server)
     {
         using var client = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString + ",allowAdmin=true");
@@ -159,7 +165,7 @@ public sealed class LoadTests(ITestOutputHelper output)
             .Sum(line => long.Parse(line.Split("calls=")[1].Split(',')[0], CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Each request of a client is a transaction of its own.</summary>
+    /// <summary>Counts transactions, because each client request is a separate one.</summary>
     private static async Task<long> RequestsOfPostgresAsync(PostgresServer server) =>
         (long)(await server.QueryAsync("SELECT (xact_commit + xact_rollback)::bigint FROM pg_stat_database WHERE datname = current_database()"))!;
 

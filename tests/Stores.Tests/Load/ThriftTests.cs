@@ -6,21 +6,26 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Load;
 
-/// <summary>What a process pays for each election that it leads, at rest.</summary>
+/// <summary>Measures the memory and CPU time that an idle process uses for each election that it leads.</summary>
 [Collection(FaultTestsAlone.Name)]
 public sealed class ThriftTests(ITestOutputHelper output)
 {
-    /// <summary>Nearly all of it is there with .NET 10; a delegate or an iterator more in each election is 64 to 300 bytes.</summary>
+    /// <summary>
+    /// .NET 10 uses nearly all of this budget. One more delegate or iterator per election adds 64 to 300 bytes.
+    /// </summary>
     private const int BytesEach = 4_096;
 
-    /// <summary>With all else that an election does meanwhile: 75 to 110 as a rule. A timer and a task for each slice of each wait made it 130 to 230.</summary>
+    /// <summary>
+    /// This includes all other work of an election, and is typically 75 to 110. A timer and a task for each slice of
+    /// each wait would raise it to between 130 and 230.
+    /// </summary>
     private const int MicrosecondsPerRenewal = 130;
 
     [Fact, FullTier]
-    public Task Two_thousand_elections_in_one_process_on_redis_are_thrifty() => AreThrifty(2_000, TimeSpan.FromSeconds(1));
+    public Task Leading_2000_elections_on_redis_stays_within_the_memory_and_cpu_budget() => AreThrifty(2_000, TimeSpan.FromSeconds(1));
 
     [Fact, FullTier]
-    public Task Ten_thousand_elections_in_one_process_on_redis_are_thrifty() => AreThrifty(10_000, TimeSpan.FromSeconds(10));
+    public Task Leading_10000_elections_on_redis_stays_within_the_memory_and_cpu_budget() => AreThrifty(10_000, TimeSpan.FromSeconds(10));
 
     private async Task AreThrifty(int elections, TimeSpan lease)
     {

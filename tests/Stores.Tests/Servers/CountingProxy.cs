@@ -5,15 +5,15 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Stores.Tests.Servers;
 
 /// <summary>
-/// A proxy that counts round trips, which are requests that follow an answer and the first of each connection, and how
-/// often something was asked.
+/// A proxy that counts round trips, and how often a text was sent. A round trip is the first request of a connection or
+/// a request that follows a response.
 /// </summary>
 internal sealed class CountingProxy : TcpProxy
 {
-    /// <summary>What is looked for is asked at the beginning.</summary>
+    /// <summary>The texts that tests search for are sent early in a connection.</summary>
     private const int MostSent = 1024 * 1024;
 
-    /// <summary>PostgreSQL's answer to a wait that took as long as it may.</summary>
+    /// <summary>The error code with which PostgreSQL reports a lock timeout.</summary>
     private const string WaitedInVain = "C55P03\0";
 
     private readonly ConcurrentDictionary<ProxiedConnection, Talk> _talks = new();
@@ -29,10 +29,15 @@ internal sealed class CountingProxy : TcpProxy
 
     public int Trips => Asked + Volatile.Read(ref _waitedAgain);
 
-    /// <summary>Without those that only went on with a wait that PostgreSQL had ended at its time: they are nobody's doing but the clock's.</summary>
+    /// <summary>
+    /// The round trips, excluding those that only resume a wait after a PostgreSQL lock timeout, because their number
+    /// depends only on elapsed time.
+    /// </summary>
     public int Asked => Volatile.Read(ref _asked);
 
-    /// <summary>How often a text was sent to the server, among the first million characters of each connection.</summary>
+    /// <summary>
+    /// Counts how often a text was sent to the server in the first million characters of each connection.
+    /// </summary>
     public int Sent(string text) => _talks.Values.Sum(t =>
     {
         lock (t)

@@ -3,10 +3,10 @@ using AspireElection.Tests.Machine;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>A real etcd, or a member of a cluster of several; its least lease is a second.</summary>
+/// <summary>A real etcd server or cluster member, with a minimum lease TTL of one second.</summary>
 public sealed class EtcdServer : RealServer
 {
-    /// <summary>The least lease of a server is 1.5 of it, in whole seconds.</summary>
+    /// <summary>A server's minimum lease TTL is 1.5 times its election timeout, in whole seconds.</summary>
     private static readonly TimeSpan s_quick = TimeSpan.FromMilliseconds(600);
 
     private static readonly HttpClient s_client = new();
@@ -26,12 +26,14 @@ public sealed class EtcdServer : RealServer
             Flags = flags,
         }) => _tls = flags.Contains("--cert-file", StringComparison.Ordinal);
 
-    /// <summary>As it comes: no lease below two seconds.</summary>
+    /// <summary>Creates a server with etcd's default timing, whose minimum lease TTL is two seconds.</summary>
     public static EtcdServer WithUsualTimes() => new(TimeSpan.FromSeconds(1), [], "");
 
     public static EtcdServer With(string flags) => new(s_quick, [], flags);
 
-    /// <summary>Members of one cluster; none is started yet, and the first answers only when a second runs.</summary>
+    /// <summary>
+    /// Creates the members of a cluster without starting them. The first responds only once a second one is running.
+    /// </summary>
     public static IReadOnlyList<EtcdServer> Cluster(int size)
     {
         int[] peers = [.. Enumerable.Range(0, size).Select(_ => FreePorts.Next())];
@@ -42,12 +44,12 @@ public sealed class EtcdServer : RealServer
     {
         if (_tls)
         {
-            // Whether it lets anybody in is for the test to say.
+            // Only check the port. Whether the server accepts a client is for the test to verify.
             using var client = new System.Net.Sockets.TcpClient();
             await client.ConnectAsync("127.0.0.1", Port, cancellation);
             return;
         }
-        // Without a leader /health answers 503.
+        // Without a leader, /health returns 503.
         string answer = await s_client.GetStringAsync(new Uri($"http://127.0.0.1:{Port}/health"), cancellation);
         if (!answer.Contains("true", StringComparison.Ordinal)) throw new HttpRequestException(answer);
     }

@@ -13,7 +13,10 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>A member that is in a test's hands, and counts: what it does not answer itself it passes on to the real one. It tells no time.</summary>
+/// <summary>
+/// An etcd member that a test controls. It records requests, and forwards those that the test does not handle to the
+/// real server. It does not report the server time.
+/// </summary>
 internal sealed class GrpcProxy : IAsyncDisposable
 {
     private readonly HttpMessageInvoker _real = new(new SocketsHttpHandler { UseProxy = false });
@@ -35,11 +38,14 @@ internal sealed class GrpcProxy : IAsyncDisposable
 
     public string Address { get; }
 
-    /// <summary>Each request: the method, such as <c>Txn</c>, and its first message.</summary>
+    /// <summary>The method, such as <c>Txn</c>, and the first message of each request.</summary>
     public ConcurrentQueue<(string Method, ByteString Message)> Asked { get; } = new();
 
-    /// <param name="target">Where the real one is.</param>
-    /// <param name="answer">Given method and message: the answer, null to pass the request on, or an <see cref="RpcException"/> to refuse it.</param>
+    /// <param name="target">The address of the real server.</param>
+    /// <param name="answer">
+    /// Receives the method and the message. Returns a response, returns null to forward the request, or throws an
+    /// <see cref="RpcException"/> to reject it.
+    /// </param>
     public static async Task<GrpcProxy> StartAsync(string target, Func<string, ByteString, Task<IMessage?>>? answer = null)
     {
         var proxy = new GrpcProxy(target, answer);
@@ -86,11 +92,13 @@ internal sealed class GrpcProxy : IAsyncDisposable
         }
         catch (Exception ended) when (ended is OperationCanceledException or IOException or HttpRequestException)
         {
-            context.Abort(); // The client went, the real one did, or the test is over.
+            context.Abort(); // The client or the server disconnected, or the test has finished.
         }
     }
 
-    /// <summary>No read outlives its request: the server uses the same stream for a later one.</summary>
+    /// <summary>
+    /// Forwards a request. No read may outlive it, because Kestrel reuses the stream for a later request.
+    /// </summary>
     private async Task PassOnAsync(HttpContext context, byte[] begin)
     {
         var rest = new Pipe();
@@ -147,7 +155,7 @@ internal sealed class GrpcProxy : IAsyncDisposable
             to(name, string.Join(',', values));
     }
 
-    /// <summary>What was read already, and what the client goes on to send.</summary>
+    /// <summary>The bytes that were already read, followed by whatever else the client sends.</summary>
     private sealed class Passed : HttpContent
     {
         private readonly byte[] _begin;

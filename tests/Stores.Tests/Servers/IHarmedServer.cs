@@ -1,17 +1,17 @@
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>A server that a fault can stop, kill, freeze and bring back.</summary>
+/// <summary>A server that a fault injection can stop, kill, freeze and restart.</summary>
 internal interface IHarmedServer
 {
     int Port { get; }
 
-    /// <summary>Returns when it answers.</summary>
+    /// <summary>Starts the server and waits until it responds.</summary>
     Task StartAsync();
 
-    /// <summary>An orderly stop; data stay.</summary>
+    /// <summary>Stops the server gracefully and keeps its data.</summary>
     Task StopAsync();
 
-    /// <summary>Stops it where it still runs and starts it on the same port, with or without its data.</summary>
+    /// <summary>Stops the server if it is running, and starts it on the same port, with or without its data.</summary>
     Task RestartAsync(bool keepData);
 
     void Kill();

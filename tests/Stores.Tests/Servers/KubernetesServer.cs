@@ -42,7 +42,9 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
 
     private static ServerExecutable Executable => Programs.Need("kube-apiserver", () => ServerExecutable.Find("kube-apiserver"));
 
-    /// <summary>Whoever asks with this token; <c>worker</c> has no right but those that a test grants.</summary>
+    /// <summary>
+    /// Returns a client configuration for a token. <c>worker</c> has only the permissions that a test grants.
+    /// </summary>
     public KubernetesClientConfiguration Configuration(string token = "admin", string space = "default", int? port = null) => new()
     {
         Host = $"https://127.0.0.1:{port ?? Port}",
@@ -55,7 +57,7 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
 
     internal KubernetesStore Store(string space = "default", int? port = null) => new(new KubernetesOptions(Configuration(space: space, port: port)));
 
-    /// <summary>A namespace of its own for a test.</summary>
+    /// <summary>Creates a dedicated namespace for a test.</summary>
     public async Task<string> NewNamespaceAsync()
     {
         using var client = Client();
@@ -130,7 +132,7 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
         await StartAsync();
     }
 
-    /// <summary>A file for clients of another process; its address is that of a port.</summary>
+    /// <summary>Writes a kubeconfig file that points clients in another process to the given port.</summary>
     public static string Kubeconfig(string folder, int port, string token = "admin", string space = "default")
     {
         var file = Path.Combine(folder, $"{port}-{token}-{space}.yaml");
@@ -174,7 +176,7 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
     }
 }
 
-/// <summary>Tests of this collection share one API server; each uses a namespace of its own.</summary>
+/// <summary>The tests of this collection share one API server, and each uses a separate namespace.</summary>
 [CollectionDefinition(Name)]
 public sealed class SharedKubernetes : ICollectionFixture<KubernetesServer>
 {

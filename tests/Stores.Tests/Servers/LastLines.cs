@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>What a program printed last, for the message of a test that failed.</summary>
+/// <summary>The last lines that a process printed, for the message of a failed test.</summary>
 internal sealed class LastLines
 {
     private const int Kept = 50;

@@ -8,14 +8,16 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>A server that is not the one a client expects: it does one thing with each connection and closes it.</summary>
+/// <summary>
+/// A stub in place of the server that a client expects. It runs one handler for each connection and then closes it.
+/// </summary>
 public sealed class LoopbackListener : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly Func<NetworkStream, Task> _serve;
     private readonly Task _accepting;
 
-    // Nothing else holds on to a connection that is served for ever: collected, it would be reset.
+    // Keeps connections reachable. One whose handler never completes would otherwise be garbage-collected and reset.
     private readonly ConcurrentDictionary<Task, TcpClient> _served = new();
 
     /// <param name="serve">Called when the client has sent something.</param>
@@ -26,7 +28,7 @@ public sealed class LoopbackListener : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    /// <summary>Speaks TLS only.</summary>
+    /// <summary>Creates a listener that only performs a TLS handshake.</summary>
     public LoopbackListener(X509Certificate2 certificate)
         : this(async stream =>
         {
@@ -38,7 +40,7 @@ public sealed class LoopbackListener : IAsyncDisposable
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>Signed by nobody whom a client trusts.</summary>
+    /// <summary>Creates a self-signed certificate that no client trusts.</summary>
     public static X509Certificate2 Certificate()
     {
         using var key = RSA.Create(2048);
@@ -65,7 +67,7 @@ public sealed class LoopbackListener : IAsyncDisposable
             }
             catch (Exception ended) when (ended is SocketException or ObjectDisposedException)
             {
-                return; // the end of the test
+                return; // The test has finished.
             }
         }
     }
@@ -82,7 +84,7 @@ public sealed class LoopbackListener : IAsyncDisposable
         }
         catch (Exception ended) when (ended is IOException or SocketException or AuthenticationException)
         {
-            // The client went, or does not speak TLS.
+            // The client disconnected or does not use TLS.
         }
     }
 }

@@ -3,7 +3,7 @@ using System.Threading.Channels;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>A program that takes orders, a line each, and answers with lines that begin with a word.</summary>
+/// <summary>A process that reads one command per line, and responds with lines that start with a keyword.</summary>
 internal abstract class OrderedProcess : IAsyncDisposable
 {
     private readonly string _name;
@@ -39,7 +39,7 @@ internal abstract class OrderedProcess : IAsyncDisposable
         Process.StandardInput.Flush();
     }
 
-    /// <summary>The next line that begins so; others stay for who asks for them.</summary>
+    /// <summary>Returns the next line that starts with the keyword. Other lines are kept for later calls.</summary>
     protected async Task<string> SaysAsync(string word, TimeSpan patience)
     {
         if (_passedOver.FindIndex(l => Says(l, word)) is >= 0 and var found)
@@ -62,11 +62,11 @@ internal abstract class OrderedProcess : IAsyncDisposable
         }
         catch (Exception exception) when (exception is OperationCanceledException or ChannelClosedException)
         {
-            throw new TimeoutException($"{_name} does not say '{word}': {_errors}", exception);
+            throw new TimeoutException($"{_name} did not print '{word}': {_errors}", exception);
         }
     }
 
-    /// <summary>The lines that nobody has asked for, once.</summary>
+    /// <summary>Returns and clears the lines that no call has consumed.</summary>
     protected IReadOnlyList<string> PassedOver()
     {
         var all = _passedOver.ToList();

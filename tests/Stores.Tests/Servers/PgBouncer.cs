@@ -5,12 +5,14 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>A real PgBouncer before a PostgreSQL of the tests; it ends with the test process, however that ends.</summary>
+/// <summary>
+/// A real PgBouncer in front of a test's PostgreSQL server. It exits with the test process, even if that is killed.
+/// </summary>
 public sealed class PgBouncer : IAsyncDisposable
 {
     private const int Hangup = 1;
 
-    // Standard input is a pipe of the test process: its end is the one thing that also a killed owner leaves behind.
+    // Standard input is a pipe from the test process, so it closes even if that process is killed.
     private const string Serve = """
         account=$1 executable=$2 ini=$3
         chmod 600 users.txt "$ini"
@@ -37,13 +39,13 @@ public sealed class PgBouncer : IAsyncDisposable
 
     private PgBouncer(PostgresServer server, bool roundRobin) => (_server, _roundRobin) = (server, roundRobin);
 
-    /// <summary>For Npgsql, by way of the pooler.</summary>
+    /// <summary>An Npgsql connection string that goes through the pooler.</summary>
     public string ConnectionString =>
         new NpgsqlConnectionStringBuilder(_server.ConnectionString) { Port = _port, NoResetOnClose = true }.ConnectionString;
 
-    /// <param name="server">The server behind it.</param>
+    /// <param name="server">The PostgreSQL server.</param>
     /// <param name="mode"><c>session</c>, <c>transaction</c> or <c>statement</c>.</param>
-    /// <param name="roundRobin">Idle server sessions are taken in turn, rather than the last one first.</param>
+    /// <param name="roundRobin">Whether idle server sessions are reused in turn, rather than most recent first.</param>
     public static async Task<PgBouncer> StartAsync(PostgresServer server, string mode, bool roundRobin = false)
     {
         var pooler = new PgBouncer(server, roundRobin);
@@ -59,7 +61,7 @@ public sealed class PgBouncer : IAsyncDisposable
         }
     }
 
-    /// <summary>Another mode from now on, as after an administrator's change of the configuration.</summary>
+    /// <summary>Changes the pool mode, as an administrator would by reloading the configuration.</summary>
     public async Task ReconfigureAsync(string mode)
     {
         await WriteSettingsAsync(mode);
@@ -100,7 +102,10 @@ public sealed class PgBouncer : IAsyncDisposable
         await UntilItAnswersAsync();
     }
 
-    /// <summary>It refuses to run as root, and the account that it runs as cannot look into root's home.</summary>
+    /// <summary>
+    /// Copies the executable if needed. PgBouncer refuses to run as root, and its account cannot read root's home
+    /// directory.
+    /// </summary>
     private string MakeReachable(string executable)
     {
         string tree = Path.GetDirectoryName(Path.GetDirectoryName(executable))!;

@@ -19,7 +19,7 @@ public sealed class PostgresServer : RealServer
     }
 
     /// <summary>
-    /// A standby that reads the log files of <paramref name="primary"/>, which is stopped and started for its copy.
+    /// Starts a standby that replays the WAL files of <paramref name="primary"/>, which is restarted to copy its data.
     /// </summary>
     public static async Task<PostgresServer> StandbyOfAsync(PostgresServer primary)
     {
@@ -40,7 +40,7 @@ public sealed class PostgresServer : RealServer
         return standby;
     }
 
-    /// <summary>The first value that a statement of a test answers.</summary>
+    /// <summary>Executes a statement and returns the first value of its result.</summary>
     public async Task<object?> QueryAsync(string sql, string? database = null)
     {
         await using var source = NpgsqlDataSource.Create(database is null ? ConnectionString : $"{ConnectionString};Database={database}");

@@ -5,8 +5,10 @@ using Xunit.Sdk;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>A server of this machine, started for tests on a free port; can be killed, frozen and started again.</summary>
-/// <remarks>As a collection fixture it is started once for the assembly; a test that harms it starts one of its own.</remarks>
+/// <summary>A local server that tests start on a free port, and can kill, freeze and restart.</summary>
+/// <remarks>
+/// As a collection fixture, it starts once per assembly. A test that injects faults starts a dedicated one.
+/// </remarks>
 public abstract class RealServer : IHarmedServer, IAsyncLifetime
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(90);
@@ -23,10 +25,10 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
 
     public string Password => Settings.Password;
 
-    /// <summary>Holds everything of this server; gone after <see cref="DisposeAsync"/>.</summary>
+    /// <summary>The directory with all of this server's files, which <see cref="DisposeAsync"/> deletes.</summary>
     public string Folder => Settings.Folder;
 
-    /// <summary>For StackExchange.Redis or Npgsql.</summary>
+    /// <summary>The connection string for the server's client library.</summary>
     public string ConnectionString => Settings.ConnectionString;
 
     private LocalServer Settings => _settings.Value;
@@ -43,12 +45,13 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         }
     }
 
-    /// <summary>Returns when the server answers; with the data that an earlier run left.</summary>
+    /// <summary>Starts the server with any data from an earlier run, and waits until it responds.</summary>
     public async Task StartAsync()
     {
-        if (_process is { HasExited: false }) throw new InvalidOperationException("The server runs already.");
+        if (_process is { HasExited: false }) throw new InvalidOperationException("The server is already running.");
         Directory.CreateDirectory(Settings.Folder);
-        // A shared lock: between a stop and a start nobody may take the folder for one that a killed run left.
+        // This shared lock keeps the folder from being cleaned up as a killed run's leftover while the server is
+        // stopped.
         _inUse ??= new FileStream(
             Path.Combine(Settings.Folder, "in-use"), FileMode.OpenOrCreate, FileAccess.Read, FileShare.Read);
         using var limit = new CancellationTokenSource(s_limit);
@@ -56,12 +59,12 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         {
             StartProcess();
             if (await AnswersAsync(limit.Token)) return;
-            // A server that was killed a moment ago may not have let go of its port or its memory yet.
+            // A server that was just killed may not have released its port or its memory yet.
             if (attempt == 3) throw new InvalidOperationException($"The server did not start:\n{_log}");
         }
     }
 
-    /// <summary>An orderly stop; data stay.</summary>
+    /// <summary>Stops the server gracefully and keeps its data.</summary>
     public async Task StopAsync()
     {
         if (_process is null) return;
@@ -73,14 +76,16 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         _process = null;
     }
 
-    /// <summary>SIGKILL to all processes of the server, as when its machine loses power; data stay.</summary>
+    /// <summary>Sends SIGKILL to all of the server's processes to simulate a power loss. The data is kept.</summary>
     public void Kill()
     {
         LinuxProcess.Send(ServerProcesses(), Signal.Kill);
         _frozen = false;
     }
 
-    /// <summary>SIGSTOP to all processes of the server: connections stay open and nothing is answered.</summary>
+    /// <summary>
+    /// Sends SIGSTOP to all of the server's processes, so connections stay open but get no responses.
+    /// </summary>
     public void Freeze()
     {
         _frozen = true;
@@ -94,7 +99,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         _frozen = false;
     }
 
-    /// <summary>Stops the server where it still runs and starts it on the same port, with or without its data.</summary>
+    /// <summary>Stops the server if it is running, and starts it on the same port, with or without its data.</summary>
     public async Task RestartAsync(bool keepData)
     {
         await StopAsync();
@@ -111,7 +116,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         if (_settings.IsValueCreated && Directory.Exists(Settings.Folder)) Directory.Delete(Settings.Folder, recursive: true);
     }
 
-    /// <summary>One attempt to talk to the server; any exception of its client means "not yet".</summary>
+    /// <summary>Contacts the server once. An exception from its client means that it is not ready yet.</summary>
     internal abstract Task AskAsync(CancellationToken cancellation);
 
     private protected abstract bool MeansNotYet(Exception exception);
@@ -151,7 +156,9 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         return false;
     }
 
-    /// <summary>The server and its children, parents first; empty while it does not run.</summary>
+    /// <summary>
+    /// Returns the IDs of the server process and its descendants, parents first, or none if it is not running.
+    /// </summary>
     private List<int> ServerProcesses()
     {
         string file = Path.Combine(Settings.Folder, "server.pid");

@@ -18,14 +18,16 @@ public sealed class RedisServer : RealServer
     {
     }
 
-    /// <summary>Where the other servers of its cluster reach it; 0 for one that is alone.</summary>
+    /// <summary>The cluster bus port, or 0 for a standalone server.</summary>
     public int BusPort { get; private init; }
 
-    /// <summary>For what the tests themselves order, such as CONFIG and FLUSHALL: the client refuses to send that otherwise.</summary>
+    /// <summary>
+    /// A connection string for admin commands such as CONFIG and FLUSHALL, which the client otherwise refuses to send.
+    /// </summary>
     public string AdminConnectionString => ConnectionString + ",allowAdmin=true";
 
-    /// <summary>One that is to be joined with others.</summary>
-    /// <param name="password">That of the others; empty for the first one.</param>
+    /// <summary>Creates a node that can join a Redis Cluster.</summary>
+    /// <param name="password">The password of the other nodes, or empty for the first node.</param>
     public static RedisServer OfCluster(string password)
     {
         var (found, bus) = (Found(), FreePorts.Next());
@@ -40,7 +42,7 @@ public sealed class RedisServer : RealServer
         await stream.WriteAsync(Encoding.ASCII.GetBytes($"AUTH {Password}\r\nPING\r\nQUIT\r\n"), cancellation);
         using var reader = new StreamReader(stream, Encoding.ASCII);
         string reply = await reader.ReadToEndAsync(cancellation);
-        // While it loads its file Redis answers -LOADING.
+        // Redis responds with -LOADING while it loads its data.
         if (!reply.Contains("+PONG", StringComparison.Ordinal)) throw new IOException(reply);
     }
 

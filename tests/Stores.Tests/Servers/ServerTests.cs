@@ -14,14 +14,14 @@ public sealed class ServerTests
     public static TheoryData<string> Kinds => ["redis", "postgres"];
 
     [Fact]
-    public void The_text_of_a_server_does_not_show_its_password()
+    public void Formatting_a_server_as_text_does_not_reveal_its_password()
     {
         var server = new LocalServer { Kind = "redis", Executable = new ServerExecutable("redis-server"), Folder = "/tmp/none", Port = 1 };
         Assert.DoesNotContain(server.Password, $"{server} {server.Executable}", StringComparison.Ordinal);
     }
 
     [Theory, MemberData(nameof(Kinds))]
-    public async Task A_server_whose_owner_is_killed_ends_and_takes_its_folder_with_it(string kind)
+    public async Task A_server_exits_and_deletes_its_folder_when_its_owner_is_killed(string kind)
     {
         using Process owner = Process.Start("sleep", "120");
         LocalServer server = Programs.Need(kind, () => kind == "redis" ? LocalServer.Redis(LoopbackPort.Free()) : LocalServer.Postgres(LoopbackPort.Free()))
@@ -48,7 +48,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task A_start_removes_what_a_killed_run_left_and_nothing_that_is_in_use()
+    public async Task Starting_a_server_deletes_the_folders_of_killed_runs_but_not_those_in_use()
     {
         await using var server = new RedisServer();
         string parent = Path.GetDirectoryName(server.Folder)!;
@@ -71,7 +71,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public void The_preferred_port_is_taken_only_while_it_is_free()
+    public void The_preferred_port_is_used_only_if_it_is_free()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -83,7 +83,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public void A_port_is_claimed_once_and_where_nothing_can_be_written_down_it_counts_as_nobodys()
+    public void A_port_is_claimed_only_once_and_a_claim_succeeds_if_it_cannot_be_persisted()
     {
         string cache = Directory.CreateTempSubdirectory("election-ports-").FullName;
         try
@@ -91,7 +91,7 @@ public sealed class ServerTests
             Assert.True(PortClaim.TryTake(5081, cache));
             Assert.False(PortClaim.TryTake(5081, cache));
             Assert.True(PortClaim.TryTake(5080, cache));
-            // A home that is none, as HOME=/dev/null of service accounts.
+            // Service accounts may have an unusable home directory, such as HOME=/dev/null.
             Assert.True(PortClaim.TryTake(5081, "/dev/null/.cache/aspire-election"));
         }
         finally

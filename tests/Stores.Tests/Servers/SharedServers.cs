@@ -1,13 +1,16 @@
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>Tests of this collection share one PostgreSQL; each uses an election name of its own.</summary>
+/// <summary>The tests of this collection share one PostgreSQL server, and each uses a unique election name.</summary>
 [CollectionDefinition(Name)]
 public sealed class SharedPostgres : ICollectionFixture<PostgresServer>
 {
     public const string Name = "postgres";
 }
 
-/// <summary>Tests of sessions that many elections share, on a PostgreSQL of their own: they run beside those of the other.</summary>
+/// <summary>
+/// Tests of sessions that many elections share. They use a separate PostgreSQL server, so they run in parallel with
+/// <see cref="SharedPostgres"/>.
+/// </summary>
 [CollectionDefinition(Name)]
 public sealed class SharedSessionsPostgres : ICollectionFixture<PostgresServer>
 {

@@ -10,7 +10,9 @@ using AspireElection.Tests.Mistakes;
 
 namespace AspireElection.Stores.Tests.Windows;
 
-/// <summary>The library on the Windows runtime. Wine enforces the file sharing rules of Windows, but it is not Windows.</summary>
+/// <summary>
+/// Runs the library on the Windows runtime. Wine enforces the file sharing rules of Windows, but it is not Windows.
+/// </summary>
 public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 {
     [Fact]
@@ -38,7 +40,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     }
 
     [Fact]
-    public async Task The_first_program_of_the_README_elects_one_leader_and_fails_over_when_it_is_killed()
+    public async Task The_readme_example_elects_one_leader_and_fails_over_when_it_is_killed()
     {
         await wine.RequireAsync();
         var program = await BuildReadmeProgramAsync();
@@ -100,7 +102,9 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     [GeneratedRegex("```csharp\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex CodeBlock();
 
-    /// <summary>The sample starts without a response from its database, so a listener stands in for PostgreSQL.</summary>
+    /// <summary>
+    /// The sample starts without a response from its database, so a plain listener can replace PostgreSQL.
+    /// </summary>
     private WindowsProcess StartNightlyJob(TcpListener database, (string, string) variable)
     {
         database.Start();
@@ -108,7 +112,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         return wine.Start(Command.Built("NightlyJob"), [], ("ConnectionStrings__shop", connection), variable);
     }
 
-    /// <summary>References the assemblies that are already built, so the checkout's build output stays untouched.</summary>
+    /// <summary>Builds against the existing assemblies, so the checkout's build output stays untouched.</summary>
     private async Task<string> BuildReadmeProgramAsync()
     {
         var directory = Directory.CreateDirectory(Path.Combine(wine.Scratch, "readme")).FullName;

@@ -8,7 +8,10 @@ using AspireElection.Tests.Mistakes;
 
 namespace AspireElection.Stores.Tests.Windows;
 
-/// <summary>Runs .NET assemblies on the Windows runtime under Wine. The Wine prefix and the runtime are kept in the user's cache.</summary>
+/// <summary>
+/// Runs .NET assemblies on the Windows runtime under Wine. The Wine prefix and the runtime are kept in the user's
+/// cache.
+/// </summary>
 public sealed class Wine : IAsyncDisposable
 {
     private const string IcuVersion = "72.1.0.3";
@@ -17,8 +20,9 @@ public sealed class Wine : IAsyncDisposable
     private const string AssemblyPlaceholder = "c3ab8ff13720e8ad9047dd39466b3c8974e592c2fa383d4a3960714caef0c4f2";
 
     /// <summary>
-    /// Keeps the Wine server running until standard input closes, so the server also ends if the test process is killed. Wine's
-    /// background services start here, because they would otherwise inherit a test's pipes and keep them open.
+    /// Keeps the Wine server running until standard input closes, so the server also exits if the test process is
+    /// killed. Wine's background services start here, because they would otherwise inherit a test's pipes and keep them
+    /// open.
     /// </summary>
     private const string SessionScript = """
         stop() { wineserver -k; wineserver -w; }
@@ -28,7 +32,8 @@ public sealed class Wine : IAsyncDisposable
         trap stop EXIT
         trap exit HUP INT PIPE TERM
         rm -rf "$WINEPREFIX"/drive_c/users/*/Temp/* "$WINEPREFIX"/drive_c/users/*/AppData/Local/Temp/*
-        { wineserver -p && WINEDLLOVERRIDES="$WINEDLLOVERRIDES;mscoree,mshtml=" wine wineboot; } < /dev/null > "$WINEPREFIX.log" 2>&1 || exit
+        { wineserver -p && WINEDLLOVERRIDES="$WINEDLLOVERRIDES;mscoree,mshtml=" wine wineboot; } \
+          < /dev/null > "$WINEPREFIX.log" 2>&1 || exit
         touch "$WINEPREFIX/complete"
         echo ready
         cat
@@ -41,7 +46,9 @@ public sealed class Wine : IAsyncDisposable
     private Task? _starting;
     private Process? _session;
 
-    /// <summary>The environment variable that makes an application load ICU, which Windows includes and Wine does not.</summary>
+    /// <summary>
+    /// The environment variable that makes an application load ICU, which Windows includes and Wine does not.
+    /// </summary>
     public static (string Name, string Value) WithIcu => ("DOTNET_SYSTEM_GLOBALIZATION_APPLOCALICU", IcuVersion);
 
     /// <summary>A directory that is deleted with the fixture.</summary>
@@ -64,7 +71,8 @@ public sealed class Wine : IAsyncDisposable
         foreach (var name in info.Environment.Keys.Where(name => name.StartsWith("DOTNET_", StringComparison.Ordinal)).ToList())
             info.Environment.Remove(name);
         info.Environment["DOTNET_ROOT"] = WindowsPath(s_runtime);
-        // Under Wine 8 the runtime crashes when it finalizes a dynamic method. With an allocation budget of 1 GB, no test process gets that far.
+        // Under Wine 8 the runtime crashes when it finalizes a dynamic method. With an allocation budget of 1 GB, no
+        // test process gets that far.
         info.Environment["DOTNET_GCgen0size"] = "40000000";
         info.Environment["DOTNET_gcConcurrent"] = "0";
         foreach (var (name, value) in variables)
@@ -113,7 +121,8 @@ public sealed class Wine : IAsyncDisposable
         {
             ["WINEPREFIX"] = Path.Combine(s_cache, "prefix"),
             ["WINEDEBUG"] = "-all",
-            // Wine must not add menu entries to the user's desktop, open windows on it, or start its debugger after a crash.
+            // Wine must not add menu entries to the user's desktop, open windows on it, or start its debugger after a
+            // crash.
             ["WINEDLLOVERRIDES"] = "winemenubuilder.exe=;winedbg.exe=",
             ["DISPLAY"] = "",
             ["WAYLAND_DISPLAY"] = "",
@@ -122,7 +131,9 @@ public sealed class Wine : IAsyncDisposable
         },
     };
 
-    /// <summary>Links an application's build output into a new directory, and adds a Windows executable and ICU.</summary>
+    /// <summary>
+    /// Links an application's build output into a new directory, and adds a Windows executable and ICU.
+    /// </summary>
     /// <returns>The path of the executable.</returns>
     private string Deploy(string assembly)
     {
@@ -136,7 +147,8 @@ public sealed class Wine : IAsyncDisposable
         foreach (var entry in entries)
             File.CreateSymbolicLink(Path.Combine(directory, Path.GetFileName(entry)), entry);
 
-        // Wine 8 crashes when an exception unwinds through the runtime's native reflection frames. Emitted invocations have none.
+        // Wine 8 crashes when an exception unwinds through the runtime's native reflection frames. Emitted invocations
+        // have none.
         var configurationFile = Path.Combine(directory, $"{name}.runtimeconfig.json");
         var configuration = JsonNode.Parse(File.ReadAllText(configurationFile))!;
         (configuration["runtimeOptions"]!["configProperties"] ??= new JsonObject())["Switch.System.Reflection.ForceEmitInvoke"] = true;
