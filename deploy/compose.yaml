@@ -1,10 +1,10 @@
-# PostgreSQL, three workers that elect their leader in it, and the election page at http://localhost:8080.
+# Runs PostgreSQL, three workers that elect a leader through it, and the election page at http://localhost:8080.
 #
 #   dotnet publish Workers -t:PublishContainer
 #   dotnet publish Dashboard -t:PublishContainer
 #   POSTGRES_PASSWORD=… docker compose -f deploy/compose.yaml up
 #
-# The password may as well stand in a file .env beside this one.
+# You can also put the password into a .env file next to this one.
 
 x-password: &password ${POSTGRES_PASSWORD:?set POSTGRES_PASSWORD, or write it into the file .env beside compose.yaml}
 
@@ -21,7 +21,7 @@ x-service: &service
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
-  # A leader that is stopped lets its jobs drain for up to DRAIN_LIMIT, 4 s by default: leave it more.
+  # A stopping leader drains its jobs for up to DRAIN_LIMIT (4 s by default), so the grace period must be longer.
   stop_grace_period: 15s
 
 services:
@@ -32,13 +32,13 @@ services:
     volumes:
       - postgres-data:/var/lib/postgresql
     healthcheck:
-      # Over TCP: while the database is set up, it answers on its socket alone.
+      # The check uses TCP because the server listens only on its Unix socket while the database is initialized.
       test: pg_isready --host=127.0.0.1 --username=postgres
       interval: 2s
       retries: 30
     restart: unless-stopped
 
-  # The highest priority leads, and takes over again when it comes back.
+  # The worker with the highest priority leads, and takes over again after a restart.
   worker-1:
     <<: *service
     image: aspire-election-worker

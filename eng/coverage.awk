@@ -1,4 +1,4 @@
-# Percent of lines covered by folder, from Cobertura reports: a line counts as covered when any of the runs reached it.
+# Prints line coverage per folder from Cobertura reports. A line is covered if any run reached it.
 function attribute(name,    rest) {
     if (!match($0, " " name "=\"[^\"]*\"")) return ""
     rest = substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4)

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
-# Finds Redis and PostgreSQL (or the servers that are named, or the browser of the tests), or unpacks the distribution's
-# packages into the per-user cache: no root, nothing started, nothing installed (except Wine). For ./run, and for the tests, which start it
-# where they miss something. AppHost/Servers/ServerExecutable.cs looks in the same places, and for the browser
-# tests/Dashboard.Tests/Browsing/Chromium.cs.
+# Finds the named tools (Redis and PostgreSQL by default), or unpacks their packages into the per-user cache. It starts
+# nothing, and except for Wine it installs nothing and needs no root. ./run calls it, and so do tests that miss a tool.
+# AppHost/Servers/ServerExecutable.cs and tests/Dashboard.Tests/Browsing/Chromium.cs search the same locations.
 #   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [kube-apiserver] [kubectl] [docker-compose] [wine]
 #                  [valkey-server] [garnet-server]
 # shellcheck source-path=SCRIPTDIR
@@ -19,7 +18,7 @@ installed_postgres() {
     return 1
 }
 
-is_there() {
+is_available() {
     [ -e "$cache/servers/$1/unpacked" ] && return
     case $1 in
         redis) command -v redis-server > /dev/null ;;
@@ -28,18 +27,18 @@ is_there() {
         pgbouncer | kube-apiserver | kubectl | docker-compose) command -v "$1" > /dev/null ;;
         valkey-server | garnet-server) command -v "$1" > /dev/null ;;
         wine) command -v wine > /dev/null && command -v wineserver > /dev/null ;;
-        chromium) command -v chromium > /dev/null || command -v chromium-browser > /dev/null || command -v google-chrome > /dev/null ;;
+        chromium) { command -v chromium || command -v chromium-browser || command -v google-chrome; } > /dev/null ;;
     esac
 }
 
-# A fresh machine has no package lists, and an ordinary user cannot fetch the system's: lists of our own then.
+# A new machine has no package lists, and only root can update the system's lists, so use private ones.
 use_own_lists() {
     [ "$lists" = system ] || return 1
     lists=own
     mkdir -p "$cache/apt/state/lists/partial" "$cache/apt/cache/archives/partial"
     apt+=(-o "Dir::State=$cache/apt/state" -o Dir::State::status=/var/lib/dpkg/status -o "Dir::Cache=$cache/apt/cache")
     step "Fetching the package lists into $cache/apt (apt-get update; 10 to 60 s)"
-    # Another source of this machine may be unreachable: whether the package is found decides.
+    # An unrelated source may be unreachable. Ignore errors here; the download fails later if the package is missing.
     apt-get "${apt[@]}" -o Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false update 2>&1 | indent || :
 }
 
@@ -47,7 +46,7 @@ try_download() {
     (cd "$work" && apt-get "${apt[@]}" download "$@" 2>&1 | indent)
 }
 
-# Lists may be missing, or older than what the registry has.
+# The system's package lists may be missing or out of date.
 download() {
     if [ "$lists" = system ] && ! apt-cache show "$@" > /dev/null 2>&1; then use_own_lists; fi
     try_download "$@" || { use_own_lists && try_download "$@"; }
@@ -76,21 +75,22 @@ unpack_downloads() {
 
 missing_libraries() {
     local folders
-    # Some packages keep libraries of their own in folders below, by an absolute path that an unpacked tree does not have.
+    # Some packages load private libraries from subfolders by absolute paths, which do not exist in an unpacked tree.
     folders=$(printf '%s:' "$tree"/usr/lib/*-linux-gnu "$tree"/usr/lib/*-linux-gnu/*/)
     LD_LIBRARY_PATH=$folders ldd "$@" 2> /dev/null | awk '/not found/ { print $1 }' | sort -u
 }
 
-# The libraries that the unpacked packages depend on and that neither the machine nor the tree has. LLVM is only
-# PostgreSQL's just-in-time compiler, 100 MB that is switched off here.
+# Lists the libraries that the unpacked packages depend on and that are neither installed nor unpacked. LLVM (100 MB) is
+# skipped, because only PostgreSQL's JIT compiler needs it, and that is disabled here.
 library_packages() {
-    tr ',' '\n' < "$work/depends" | sed 's/|.*//; s/(.*//; s/:any//; s/ //g' | grep '^lib' | grep -v '^libllvm' | sort -u |
+    tr ',' '\n' < "$work/depends" | sed 's/|.*//; s/(.*//; s/:any//; s/ //g' | grep '^lib' |
+        grep -v '^libllvm' | sort -u |
         while read -r package; do
             if ! is_installed "$package" && ! grep -qx -- "$package" "$work/have"; then printf '%s\n' "$package"; fi
         done
 }
 
-# add_libraries FILE...: until the loader finds all that the files need.
+# add_libraries FILE...: downloads libraries until the loader can resolve all dependencies of the files.
 add_libraries() {
     local round packages
     for round in 1 2 3 4 5 6; do
@@ -101,14 +101,15 @@ add_libraries() {
         download "${packages[@]}" || return 1
         unpack_downloads
     done
-    fail "Of the unpacked ${tree##*/} these libraries are still missing: $(missing_libraries "$@" | paste -sd' ')"
+    fail "The unpacked ${tree##*/} still lacks these libraries: $(missing_libraries "$@" | paste -sd' ')"
 }
 
-# write_starter PROGRAM TARGET [LINE]: the loader does not look into an unpacked tree by itself, and the tree may be copied elsewhere.
-write_starter() {
+# write_launcher PROGRAM TARGET [LINE]: writes a script that adds the unpacked libraries to the loader's path. The
+# script uses relative paths, because the tree may be copied.
+write_launcher() {
     local program=$1 target=$2 line=${3:-}
     mkdir -p "$tree/bin"
-    cat > "$tree/bin/$program" <<STARTER
+    cat > "$tree/bin/$program" <<LAUNCHER
 #!/bin/sh
 tree=\$(dirname "\$(dirname "\$(readlink -f "\$0")")")
 for folder in "\$tree"/usr/lib/*-linux-gnu "\$tree"/usr/lib/*-linux-gnu/*/; do
@@ -117,7 +118,7 @@ done
 export LD_LIBRARY_PATH
 $line
 exec "\$tree/$target" "\$@"
-STARTER
+LAUNCHER
     chmod +x "$tree/bin/$program"
 }
 
@@ -126,12 +127,13 @@ unpack_redis() {
     download redis-server redis-tools || return 1
     unpack_downloads
     add_libraries "$tree/usr/bin/redis-server" || return 1
-    write_starter redis-server usr/bin/redis-server
+    write_launcher redis-server usr/bin/redis-server
     "$tree/bin/redis-server" --version | indent
 }
 
 newest_postgres() {
-    apt-cache "${apt[@]}" pkgnames postgresql- 2> /dev/null | grep -E '^postgresql-[0-9]+$' | sort -t- -k2 -n | tail -n 1
+    apt-cache "${apt[@]}" pkgnames postgresql- 2> /dev/null | grep -E '^postgresql-[0-9]+$' |
+        sort -t- -k2 -n | tail -n 1
 }
 
 unpack_postgres() {
@@ -145,8 +147,8 @@ unpack_postgres() {
     # initdb loads the two libraries.
     add_libraries "$bin/postgres" "$bin/initdb" "$bin/../lib/plpgsql.so" "$bin/../lib/dict_snowball.so" || return 1
     rm -rf "$bin/../lib/bitcode" "$bin"/../lib/llvmjit*
-    write_starter postgres "usr/lib/postgresql/$version/bin/postgres"
-    write_starter initdb "usr/lib/postgresql/$version/bin/initdb"
+    write_launcher postgres "usr/lib/postgresql/$version/bin/postgres"
+    write_launcher initdb "usr/lib/postgresql/$version/bin/initdb"
     "$tree/bin/postgres" --version | indent
 }
 
@@ -155,22 +157,23 @@ unpack_pgbouncer() {
     download pgbouncer || return 1
     unpack_downloads
     add_libraries "$tree/usr/sbin/pgbouncer" || return 1
-    write_starter pgbouncer usr/sbin/pgbouncer
+    write_launcher pgbouncer usr/sbin/pgbouncer
     "$tree/bin/pgbouncer" --version | indent
 }
 
-# With its command line client: tests of the election let it take part.
+# The tests also need etcdctl, which they run as a candidate.
 unpack_etcd() {
     step 'etcd is not installed: unpacking etcd-server and etcd-client into the cache (about 13 MB)'
     download etcd-server etcd-client || return 1
     unpack_downloads
     add_libraries "$tree/usr/bin/etcd" "$tree/usr/bin/etcdctl" || return 1
-    write_starter etcd usr/bin/etcd
-    write_starter etcdctl usr/bin/etcdctl
+    write_launcher etcd usr/bin/etcd
+    write_launcher etcdctl usr/bin/etcdctl
     "$tree/bin/etcd" --version | head -n 1 | indent
 }
 
-# The one without windows needs the fewest libraries; a distribution may have only the whole one. Without a font no text has a width.
+# The headless shell needs the fewest libraries, but some distributions have only the full browser. Without a font, all
+# text has zero width.
 unpack_chromium() {
     local program=chromium-headless-shell
     step 'Chromium is not installed: unpacking its package into the cache (about 110 MB, once)'
@@ -185,8 +188,8 @@ unpack_chromium() {
 <!DOCTYPE fontconfig SYSTEM "fonts.dtd">
 <fontconfig><dir prefix="relative">.</dir><cachedir prefix="xdg">fontconfig</cachedir></fontconfig>
 FONTS
-    # shellcheck disable=SC2016 # the starter's own variable
-    write_starter chromium "usr/lib/chromium/$program" \
+    # shellcheck disable=SC2016 # the launcher expands this variable
+    write_launcher chromium "usr/lib/chromium/$program" \
         'if [ ! -e /etc/fonts/fonts.conf ]; then export FONTCONFIG_FILE="$tree/usr/share/fonts/fonts.conf"; fi'
     "$tree/bin/chromium" --no-sandbox --version | indent
 }
@@ -199,14 +202,14 @@ from_conda_forge() {
     shift 2
     [ $# -gt 0 ] || options+=(--no-deps)
     if ! conda=$(command -v micromamba || command -v mamba || command -v conda); then
-        complain "put $program on PATH, or install micromamba so that it can be fetched from conda-forge"
+        warn "put $program on PATH, or install micromamba so that it can be fetched from conda-forge"
         return 1
     fi
     step "$program is not installed: fetching $package from conda-forge into the cache"
     work=$(mktemp -d "$cache/unpack.XXXXXX") || return 1
     if ! "$conda" create "${options[@]}" --prefix "$work/environment" "$package" < /dev/null; then
         rm -rf "$work"
-        complain "$package could not be fetched from conda-forge: check the network, or put $program on PATH"
+        warn "$package could not be fetched from conda-forge: check the network, or put $program on PATH"
         return 1
     fi
     install -D "$work/environment/bin/$program" "$cache/servers/$program/bin/$program" || return 1
@@ -222,25 +225,27 @@ install_garnet() {
     step 'garnet-server is not installed: fetching the .NET tool into the cache'
     rm -rf "$tree"
     if ! dotnet tool install garnet-server --version 2.2.13 --tool-path "$tree/bin" < /dev/null | indent; then
-        complain 'the .NET tool garnet-server could not be installed: check the network, or put it on PATH'
+        warn 'the .NET tool garnet-server could not be installed: check the network, or put it on PATH'
         return 1
     fi
     echo garnet-server > "$tree/unpacked"
 }
 
-# Wine finds its loader, server and data by absolute paths and has about a hundred dependencies, so it is installed, not unpacked.
+# Wine finds its loader, server and data by absolute paths and has about a hundred dependencies, so it is installed
+# instead of unpacked.
 install_wine() {
     [ "$(uname -m)" = x86_64 ] || fail 'the Windows tests run x64 programs, which needs an x86-64 machine'
     [ "$(id -u)" = 0 ] || fail 'installing it needs root: sudo apt-get install --no-install-recommends wine wine64'
     step 'Wine is not installed: installing wine and wine64 (about 200 MB, once)'
     apt-get -o Acquire::Retries=2 update 2>&1 | indent || :
-    DEBIAN_FRONTEND=noninteractive apt-get -o Acquire::Retries=2 -o DPkg::Lock::Timeout=120 install -y --no-install-recommends wine wine64 2>&1 | indent ||
+    DEBIAN_FRONTEND=noninteractive apt-get -o Acquire::Retries=2 -o DPkg::Lock::Timeout=120 \
+        install -y --no-install-recommends wine wine64 2>&1 | indent ||
         fail 'apt-get could not install it: sudo apt-get install --no-install-recommends wine wine64'
 }
 
 set_up() {
     local server=$1
-    is_there "$server" && return
+    is_available "$server" && return
     local get=$server
     case $server in
         kube-apiserver) from_conda_forge "$server" kubernetes-server; return ;;
@@ -253,7 +258,7 @@ set_up() {
         postgres) get=postgresql ;;
     esac
     if ! command -v apt-get > /dev/null || ! command -v dpkg-deb > /dev/null; then
-        fail "this system has no apt-get to fetch it with; install $get with its own package manager"
+        fail "apt-get is not available; install $get with this system's package manager"
     fi
     if [ "$server" = wine ]; then
         install_wine
@@ -264,7 +269,7 @@ set_up() {
     mkdir "$tree"
     if ! "unpack_$server"; then
         rm -rf "$work"
-        complain "$server could not be fetched: is the package registry reachable? Or install it: sudo apt-get install $get"
+        warn "$server could not be fetched: is the package registry reachable? Or install it: sudo apt-get install $get"
         return 1
     fi
     rm -rf "$tree"/usr/share/{doc,man,locale,lintian} "$tree/usr/lib/systemd"
@@ -276,16 +281,16 @@ set_up() {
 }
 
 set_up_all() {
-    rm -rf "$cache"/unpack.* # what a killed run left; the lock says that nobody else is at it
+    rm -rf "$cache"/unpack.* # Left by a killed run. The lock guarantees that no other run is using them.
     local server failed=0
     for server in "$@"; do set_up "$server" || failed=1; done
-    rm -rf "$cache/apt" # 100 MB that nobody needs again
+    rm -rf "$cache/apt" # The private package lists take 100 MB and are no longer needed.
     return "$failed"
 }
 
 [ $# -gt 0 ] || set -- redis postgres
 for server in "$@"; do
-    is_there "$server" && continue
+    is_available "$server" && continue
     locked "$cache/setup.lock" set_up_all "$@"
     break
 done

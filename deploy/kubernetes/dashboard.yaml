@@ -1,6 +1,6 @@
-# The election page, read-only. To look at it:
+# The read-only election page. To open it:
 #   kubectl port-forward service/dashboard 8080:80     and open http://localhost:8080
-# Behind an ingress it also needs DASHBOARD_HOSTS, the name under which people open it.
+# Behind an ingress, also set DASHBOARD_HOSTS to the page's host name.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -32,7 +32,8 @@ spec:
                 secretKeyRef:
                   name: election-database
                   key: url
-            # The page asks workers for version and round trip at these addresses alone. Write the range of your cluster's pods.
+            # The page queries workers for their version and store latency only at these addresses. Set this to your
+            # cluster's pod CIDR.
             - name: DASHBOARD_WORKER_HOSTS
               value: 10.244.0.0/16
           ports:

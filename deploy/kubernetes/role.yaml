@@ -1,5 +1,5 @@
-# For workers that elect through Leases of Kubernetes itself, without another server: exactly the rights that they need. In workers.yaml:
-#   take out `automountServiceAccountToken: false`, write `serviceAccountName: election` instead, and give the container these variables:
+# The minimum permissions for workers that elect through Kubernetes Leases. In workers.yaml, replace
+# `automountServiceAccountToken: false` with `serviceAccountName: election`, and give the container these variables:
 #     - { name: ELECTION_STORE, value: kubernetes }
 #     - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 #     - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }

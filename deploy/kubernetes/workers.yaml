@@ -1,4 +1,4 @@
-# Three workers that elect their leader in PostgreSQL. They need its address in a secret:
+# Three workers that elect a leader through PostgreSQL. They read its address from a secret:
 #   kubectl create secret generic election-database --from-literal=url='postgres://user:password@host:5432/database'
 apiVersion: apps/v1
 kind: Deployment
@@ -15,7 +15,7 @@ spec:
     metadata:
       labels: *labels
     spec:
-      # A leader that is stopped lets its jobs drain for up to DRAIN_LIMIT, 4 s by default: leave it more.
+      # A stopping leader drains its jobs for up to DRAIN_LIMIT (4 s by default), so the grace period must be longer.
       terminationGracePeriodSeconds: 15
       automountServiceAccountToken: false
       securityContext:

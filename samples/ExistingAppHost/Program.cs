@@ -1,5 +1,5 @@
-// The AppHost of an application that has one already. WithElection is the only new word in it:
-// the Aspire dashboard then shows which replica leads, and lets it resign.
+// Adds an election to an existing AppHost. WithElection is the only change: the Aspire dashboard then shows which
+// replica is the leader, and has a command that makes it resign.
 var builder = DistributedApplication.CreateBuilder(args);
 
 var redis = builder.AddRedis("redis");

@@ -1,4 +1,4 @@
-// Start it as often as you like. One of them writes the report each night at two, and another one if that one fails:
+// Start any number of instances. The leader writes the report at 02:00, and another instance takes over if it fails:
 //   ConnectionStrings__shop='Host=localhost;Username=…;Password=…' dotnet run
 using AspireElection.Fencing;
 using AspireElection.Hosting;
@@ -18,7 +18,7 @@ internal sealed class NightlyReport(NpgsqlDataSource shop) : ILeaderJob
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
-        // If another node leads by now, this cannot be committed.
+        // The transaction is rejected if another node has become the leader.
         await using var fenced = await PostgresFencedTransaction.BeginAsync(shop, context.Term, TimeSpan.FromSeconds(10), stopping);
         await using var write = new NpgsqlCommand("INSERT INTO reports VALUES (current_date, 42) ON CONFLICT DO NOTHING", fenced.Connection);
         await write.ExecuteNonQueryAsync(stopping);

@@ -1,4 +1,4 @@
-// Every replica takes orders, and one of them ships. Start a second one with another address:
+// Every replica serves requests, and only the leader runs Shipping. Start a second replica on another port:
 //   ConnectionStrings__redis=localhost:6379 dotnet run --urls http://127.0.0.1:5001
 using AspireElection.Hosting;
 
@@ -7,9 +7,9 @@ builder.AddElection("shop").UseRedis("redis").AddHostedService<Shipping>();
 builder.Services.AddHealthChecks().AddElection("shop");
 
 var app = builder.Build();
-app.MapGet("/", () => "Every replica answers this.");
-app.MapPost("/reindex", () => "Only the leader does this. Others send the caller on to it.").RequireLeader("shop");
-app.MapElectionDashboard("/election"); // where others reach it: .RequireAuthorization()
+app.MapGet("/", () => "Every replica serves this endpoint.");
+app.MapPost("/reindex", () => "Only the leader serves this endpoint. Followers redirect to it.").RequireLeader("shop");
+app.MapElectionDashboard("/election"); // Add .RequireAuthorization() if others can reach the application.
 app.MapHealthChecks("/health");
 await app.RunAsync();
 

@@ -2,10 +2,10 @@ using AspireElection.Benchmarks.Parts;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Copies what was measured into the folder that git keeps.</summary>
+/// <summary>Copies the latest results into <c>committed.json</c> and regenerates the benchmark page.</summary>
 internal static class CommitTable
 {
-    /// <param name="again">Parts that are taken from the last run of single parts.</param>
+    /// <param name="again">The parts to take from the last run that used <c>--only</c>.</param>
     public static int Copy(IReadOnlyList<string> again)
     {
         var (before, quick) = (Committed.Read(Folders.CommittedFile), Committed.ReadFile<QuickHistory>($"{Folders.Quick}.json"));
@@ -13,21 +13,21 @@ internal static class CommitTable
         if (again.Count > 0)
         {
             var later = Committed.ReadFile<Findings>($"{Folders.Partial}.json")
-                ?? throw new FormatException($"--only: there is no run of single parts; make one with ./run bench --only {again[0]}");
+                ?? throw new FormatException($"--only: no partial run was found; first run ./run bench --only {again[0]}");
             full = full?.With(later, again) ?? later;
         }
 
         if (full is null && quick is null)
-            throw new FormatException("There is no run to copy: make one with ./run bench, and with ./run bench --quick");
+            throw new FormatException("No results were found: first run ./run bench and ./run bench --quick");
 
-        // What is no part any more has no figures either.
+        // Drop the results of parts that no longer exist.
         full = full is null ? null : full with { Rows = [.. full.Rows.Where(r => Catalogue.All.Any(p => p.Name == r.Part))] };
         var committed = Committed.From(full, quick, before);
         Committed.WriteFile(Folders.CommittedFile, committed);
         if (committed.Full is { } copied)
             File.WriteAllText(Folders.CommittedPage, FiguresPage.Text(copied));
-        Console.WriteLine(full is null ? "No full run: its table stays as it was" : $"Full run of {full.Began:u}, commit {full.Machine.Commit}");
-        Console.WriteLine(quick is null ? "No quick run: its ratios stay as they were" : $"{quick.Ratios.Count} quick runs, the last of {quick.Last.Began:u}, commit {quick.Commit}");
+        Console.WriteLine(full is null ? "No full run was found; the table is unchanged" : $"Full run of {full.Began:u}, commit {full.Machine.Commit}");
+        Console.WriteLine(quick is null ? "No quick run was found; the ratios are unchanged" : $"{quick.Ratios.Count} quick runs, the last at {quick.Last.Began:u}, commit {quick.Commit}");
         return 0;
     }
 }

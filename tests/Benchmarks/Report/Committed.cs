@@ -3,9 +3,9 @@ using System.Text.Json.Serialization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>What <c>committed.json</c> keeps: a full run, and the ratios of quick ones.</summary>
-/// <param name="Full">The last that was copied.</param>
-/// <param name="Quick">The ratios that quick runs are compared with.</param>
+/// <summary>The contents of <c>committed.json</c>.</summary>
+/// <param name="Full">The last full run that was committed.</param>
+/// <param name="Quick">The baseline ratios that quick runs are compared with.</param>
 internal sealed record Committed(Findings? Full, QuickRatios? Quick)
 {
     private static readonly JsonSerializerOptions s_form = new(JsonSerializerDefaults.Web)
@@ -15,7 +15,7 @@ internal sealed record Committed(Findings? Full, QuickRatios? Quick)
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Empty where there is no such file yet.</summary>
+    /// <summary>Reads the committed results, or returns empty results if the file does not exist.</summary>
     public static Committed Read(string file) => ReadFile<Committed>(file) ?? new Committed(null, null);
 
     public static T? ReadFile<T>(string file)
@@ -23,7 +23,9 @@ internal sealed record Committed(Findings? Full, QuickRatios? Quick)
 
     public static void WriteFile<T>(string file, T content) => File.WriteAllText(file, JsonSerializer.Serialize(content, s_form) + '\n');
 
-    /// <summary>Of one figure all quick runs count: the one in the middle is no accident.</summary>
+    /// <summary>
+    /// Merges new results into the committed ones. Each ratio is the median of all quick runs, which filters out noise.
+    /// </summary>
     public static Committed From(Findings? full, QuickHistory? quick, Committed before) => new(
         full ?? before.Full,
         quick is null ? before.Quick : new QuickRatios(quick.Commit, quick.Last.Began, quick.Last.Machine, quick.Medians));

@@ -1,12 +1,17 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>A ratio beside the committed one. Times of two machines cannot be compared, ratios of one run each can.</summary>
-/// <param name="Figure">Whose ratio to its peer.</param>
-/// <param name="Committed">What the committed table says; null where it says nothing.</param>
-/// <param name="Measured">What was measured now; null where it, or its peer, was not.</param>
+/// <summary>
+/// Compares a figure's ratio to its peer with the committed ratio. Unlike absolute times, ratios within a run are
+/// comparable across machines.
+/// </summary>
+/// <param name="Figure">The figure's name.</param>
+/// <param name="Committed">The committed ratio, or null if there is none.</param>
+/// <param name="Measured">The ratio in this run, or null if the figure or its peer was not measured.</param>
 internal sealed record Comparison(string Figure, double? Committed, double? Measured)
 {
-    /// <summary>A ratio that is worse by more than half is no noise.</summary>
+    /// <summary>
+    /// A ratio that exceeds the committed one by more than this factor is a regression rather than noise.
+    /// </summary>
     public const double Most = 1.5;
 
     private static readonly string[] Heads = ["ratio", "committed:", "now:", ""];
@@ -20,7 +25,7 @@ internal sealed record Comparison(string Figure, double? Committed, double? Meas
         _ => IsWorse ? $"✗ more than {Numbers.Text(Most)} ×" : "✓",
     };
 
-    /// <summary>Every ratio that is committed or was measured, by its best measurement.</summary>
+    /// <summary>Compares every ratio that is committed or was measured, using the best of its measurements.</summary>
     public static IReadOnlyList<Comparison> Of(IReadOnlyDictionary<string, double> committed, IReadOnlyList<IReadOnlyDictionary<string, double>> measured) =>
     [
         .. measured.SelectMany(m => m.Keys).Concat(committed.Keys).Distinct().Select(figure => new Comparison(
@@ -32,6 +37,6 @@ internal sealed record Comparison(string Figure, double? Committed, double? Meas
     public static string Table(IEnumerable<Comparison> all) =>
         TextTable.Of(Heads, all.Select(c => (IReadOnlyList<string>)[c.Figure, Numbers.Text(c.Committed), Numbers.Text(c.Measured), c.Verdict]));
 
-    /// <summary>For the one who has to mend it.</summary>
-    public string Complaint => $"{Figure}: {Numbers.Text(Measured)} times its peer, {Numbers.Text(Committed)} times in committed.json: worse by more than half";
+    /// <summary>The error message for a regression.</summary>
+    public string Complaint => $"{Figure}: {Numbers.Text(Measured)} times its peer, compared with {Numbers.Text(Committed)} in committed.json: a regression of more than 50%";
 }

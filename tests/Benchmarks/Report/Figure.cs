@@ -1,15 +1,15 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>What was measured over some rounds.</summary>
-/// <param name="Name">What it is; unique in a run, and the same in each run, whatever its length.</param>
-/// <param name="Unit">Its unit.</param>
+/// <summary>The values of one measurement over several rounds.</summary>
+/// <param name="Name">The figure's name, which is unique within a run and the same in quick and full runs.</param>
+/// <param name="Unit">The unit of the values.</param>
 /// <param name="Values">One value for each round that succeeded.</param>
 internal sealed record Figure(string Name, string Unit, IReadOnlyList<double> Values)
 {
-    /// <summary>The part of the run that measured it; the run itself sets it.</summary>
+    /// <summary>The benchmark part that measured the figure. The run sets it.</summary>
     public string Part { get; init; } = string.Empty;
 
-    /// <summary>How many rounds did not succeed.</summary>
+    /// <summary>The number of rounds that failed.</summary>
     public int Failed { get; init; }
 
     /// <summary>The name of the figure of the same run that this one is compared with.</summary>
@@ -17,7 +17,7 @@ internal sealed record Figure(string Name, string Unit, IReadOnlyList<double> Va
 
     public double Median => At(0.5);
 
-    /// <summary>The value below which that part of the rounds lies.</summary>
+    /// <summary>Returns a quantile of the values, from 0 (the minimum) to 1 (the maximum).</summary>
     public double At(double part)
     {
         var sorted = Values.Order().ToList();

@@ -1,9 +1,9 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>The medians of a run, the library's beside those of others.</summary>
+/// <summary>Formats the medians of a run as tables that compare this library with the others.</summary>
 internal sealed class FiguresTable(Dictionary<string, Row> rows)
 {
-    private static readonly string[] s_heads = ["median", $"{Names.Own}:", "others:", ":"];
+    private static readonly string[] s_heads = ["measurement", $"{Names.Own}:", "others:", ":"];
     private static readonly string[] s_otherStores = [Names.Etcd, Names.Quorum, Names.Files];
     private static readonly string[] s_ofOtherStores = [Names.Resigned, Names.Killed, Names.IdleProcessor(Role.Follower), Names.WakeUps(Role.Follower)];
 
@@ -12,23 +12,35 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
     public string Text => $"""
         {TextTable.Of(s_heads, Group.All.SelectMany(Lines))}
 
-        A "–": the others have no such way, and the row "leader killed" holds for them.
+        A dash means that the library has no such mode, so its failover row applies.
 
-        The same on other stores:
+        {Names.Own} on the other stores:
 
-        {TextTable.Of(["median", .. s_otherStores.Select(s => $"{s}:")], s_ofOtherStores.Select(OnOtherStores))}
+        {TextTable.Of(["measurement", .. s_otherStores.Select(s => $"{s}:")], s_ofOtherStores.Select(OnOtherStores))}
 
-        To ask whether one leads takes {Cell(rows.GetValueOrDefault(Names.IsLeader))}, on any store.
+        Reading `IsLeader` takes {Cell(rows.GetValueOrDefault(Names.IsLeader))} on every store.
         """;
 
-    /// <summary>Where another is better, and why; rows with the same reason share a line.</summary>
-    public IEnumerable<string> Better =>
-        from place in Group.All
-        from row in place.Rows
-        let ahead = place.Others.Where(o => Find(place.Store, o, row.What)?.Median < Find(place.Store, Names.Own, row.What)?.Median).ToList()
-        where ahead.Count > 0
-        group row.What by (place.Store, Who: string.Join("; ", ahead), row.Why) into same
-        select $"- **{same.Key.Store}, {string.Join("; ", same)}** ({same.Key.Who}). {same.Key.Why}";
+    /// <summary>
+    /// The lines of a Markdown table that explains each row in which another library has a lower median. Rows with the
+    /// same explanation share a line. Empty if there is no such row.
+    /// </summary>
+    public IEnumerable<string> Better
+    {
+        get
+        {
+            var lines = (
+                from place in Group.All
+                from row in place.Rows
+                let own = Find(place.Store, Names.Own, row.What)?.Median
+                where place.Others.Any(o => Find(place.Store, o, row.What)?.Median < own)
+                group (place.Store, row.What) by row.Why into same
+                let stores = same.Distinct().GroupBy(r => r.Store, r => r.What)
+                select $"| {string.Join("; ", stores.Select(s => $"{s.Key}: {string.Join(", ", s)}"))} | {same.Key} |")
+                .ToList();
+            return lines.Count == 0 ? [] : ["| rows | reason |", "|---|---|", .. lines];
+        }
+    }
 
     private IEnumerable<string[]> Lines(Group place)
     {

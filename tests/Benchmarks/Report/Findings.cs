@@ -2,16 +2,16 @@ using System.Text.Json.Serialization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Everything that a run has found.</summary>
-/// <param name="Quick">Whether it was a quick one.</param>
-/// <param name="Rounds">How often each thing was to be done.</param>
-/// <param name="Began">When, UTC.</param>
-/// <param name="Seconds">How long it took.</param>
-/// <param name="Machine">On what.</param>
-/// <param name="Rows">Its figures.</param>
-/// <param name="NotMeasured">What could not be measured, and why.</param>
-/// <param name="Broken">What must never be and was seen.</param>
-/// <param name="Told">What else people should know, such as rounds that failed.</param>
+/// <summary>The results of one benchmark run. The property names are stored in <c>committed.json</c>.</summary>
+/// <param name="Quick">Whether this was a quick run.</param>
+/// <param name="Rounds">The requested number of rounds per measurement.</param>
+/// <param name="Began">The start time, in UTC.</param>
+/// <param name="Seconds">The duration of the run.</param>
+/// <param name="Machine">The machine that it ran on.</param>
+/// <param name="Rows">The measured figures.</param>
+/// <param name="NotMeasured">The figures that could not be measured, with the reasons.</param>
+/// <param name="Broken">The errors and invariant violations that were observed.</param>
+/// <param name="Told">Notes for the reader, such as rounds that failed.</param>
 internal sealed record Findings(
     bool Quick,
     int Rounds,
@@ -21,19 +21,19 @@ internal sealed record Findings(
     IReadOnlyList<Row> Rows,
     IReadOnlyList<NotMeasured> NotMeasured,
     IReadOnlyList<string> Broken,
-    IReadOnlyList<string> Told)
+    [property: JsonPropertyName("told")] IReadOnlyList<string> Told)
 {
     /// <summary>Each figure's ratio to its peer.</summary>
     [JsonIgnore]
     public IReadOnlyDictionary<string, double> Ratios =>
         Rows.Where(r => r.Ratio is not null).DistinctBy(r => r.Figure).ToDictionary(r => r.Figure, r => r.Ratio!.Value);
 
-    /// <summary>With these parts as a later run found them, which is said in what is told.</summary>
-    /// <exception cref="FormatException">The later run has not measured one of them.</exception>
+    /// <summary>Replaces the given parts with their results from a later run, and adds a note that says so.</summary>
+    /// <exception cref="FormatException">The later run did not measure one of the parts.</exception>
     public Findings With(Findings later, IReadOnlyList<string> parts)
     {
         if (parts.FirstOrDefault(p => !later.Rows.Any(r => r.Part == p)) is { } missing)
-            throw new FormatException($"--only {missing}: the last run of single parts has not measured it; make one with ./run bench --only {missing}");
+            throw new FormatException($"--only {missing}: the last partial run did not measure this part; first run ./run bench --only {missing}");
         var rows = Rows.Select(r => r.Part).Concat(parts).Distinct()
             .SelectMany(p => (parts.Contains(p) ? later : this).Rows.Where(r => r.Part == p));
         return later with
@@ -46,7 +46,7 @@ internal sealed record Findings(
             [
                 .. Told.Where(t => !IsOf(parts, t)),
                 .. later.Told.Where(t => IsOf(parts, t)),
-                .. parts.Select(p => $"{p}: measured by itself, {later.Began:yyyy-MM-dd HH:mm} UTC, commit {later.Machine.Commit}"),
+                .. parts.Select(p => $"{p}: measured separately, {later.Began:yyyy-MM-dd HH:mm} UTC, commit {later.Machine.Commit}"),
             ],
         };
     }

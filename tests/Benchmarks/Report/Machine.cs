@@ -1,15 +1,17 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>On what a run was made: its figures are worth nothing without.</summary>
-/// <param name="Cores">How many this process may use.</param>
-/// <param name="Memory">In GB.</param>
-/// <param name="System">The distribution.</param>
-/// <param name="Kernel">Its version.</param>
-/// <param name="DotNet">The runtime.</param>
-/// <param name="Servers">Their versions, by name.</param>
-/// <param name="Commit">Of the sources; with a plus where they were changed since.</param>
-/// <param name="LoadBefore">The load average of the last minute when the run began: above 0.5 somebody else was at it.</param>
-/// <param name="LoadAfter">When it ended.</param>
+/// <summary>The machine that a benchmark ran on. The property names are stored in <c>committed.json</c>.</summary>
+/// <param name="Cores">The number of cores available to the process.</param>
+/// <param name="Memory">The available memory, in GB.</param>
+/// <param name="System">The Linux distribution.</param>
+/// <param name="Kernel">The kernel version.</param>
+/// <param name="DotNet">The .NET runtime version.</param>
+/// <param name="Servers">The versions of the servers and compared libraries, by name.</param>
+/// <param name="Commit">The Git commit, followed by a plus sign if the working tree had changes.</param>
+/// <param name="LoadBefore">
+/// The one-minute load average at the start of the run. Above 0.5, other work was running.
+/// </param>
+/// <param name="LoadAfter">The one-minute load average at the end of the run.</param>
 internal sealed record Machine(
     int Cores,
     double Memory,

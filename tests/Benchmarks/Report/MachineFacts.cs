@@ -10,10 +10,10 @@ using RedLockNet.SERedis;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Looks up what a reader of the figures has to know of the machine.</summary>
+/// <summary>Collects the details of the machine that are reported with the results.</summary>
 internal static class MachineFacts
 {
-    /// <summary>Of the last minute.</summary>
+    /// <summary>Returns the one-minute load average.</summary>
     public static double Load() => double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
 
     public static Machine Of(IReadOnlyDictionary<string, string> servers, double loadBefore) => new(
@@ -27,7 +27,7 @@ internal static class MachineFacts
         loadBefore,
         Load());
 
-    /// <summary>What others elect with, and its version.</summary>
+    /// <summary>Returns the name and version of each compared library.</summary>
     private static IEnumerable<KeyValuePair<string, string>> Peers() =>
         from peer in new[] { typeof(PostgresDistributedLock), typeof(RedisDistributedLock), typeof(RedLockFactory), typeof(IScheduler), typeof(BackgroundJobServer), typeof(Hangfire.PostgreSql.PostgreSqlStorage), typeof(IKubernetes) }
         let name = peer.Assembly.GetName()
@@ -45,7 +45,7 @@ internal static class MachineFacts
 
     private static string Git(string arguments)
     {
-        // By the shell: a machine without git answers with an exit code.
+        // Git runs through the shell, so that a missing git gives an exit code instead of an exception.
         var start = new ProcessStartInfo("sh", ["-c", $"git {arguments}"]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Folders.Root };
         using var git = Process.Start(start)!;
         var answer = git.StandardOutput.ReadToEnd().Trim();

@@ -1,7 +1,7 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>What could not be measured here, and why.</summary>
-/// <param name="Part">The part that wanted to.</param>
-/// <param name="Name">The figure, or the peer.</param>
-/// <param name="Why">For people.</param>
+/// <summary>A measurement that was skipped. The property names are stored in <c>committed.json</c>.</summary>
+/// <param name="Part">The benchmark part that skipped it.</param>
+/// <param name="Name">The name of the figure or of the compared library.</param>
+/// <param name="Why">The reason, for display.</param>
 internal sealed record NotMeasured(string Part, string Name, string Why);

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Numbers as people read them in a table.</summary>
+/// <summary>Formats numbers for tables, with about three significant digits.</summary>
 internal static class Numbers
 {
     public static string Text(double? value) => value switch

@@ -3,7 +3,10 @@ using System.Globalization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>How far a run is: one line that is written over at a terminal, and elsewhere a line each ten seconds at most.</summary>
+/// <summary>
+/// Reports the progress of a run: as one line that is overwritten in a terminal, or as at most one line every ten
+/// seconds if the output is redirected.
+/// </summary>
 internal static class Progress
 {
     private static readonly TimeSpan Terminal = TimeSpan.FromMilliseconds(100);
@@ -15,9 +18,10 @@ internal static class Progress
     private static TimeSpan s_afterwards;
     private static string s_part = string.Empty;
 
-    /// <param name="part">What begins.</param>
-    /// <param name="estimate">About how long it takes.</param>
-    /// <param name="afterwards">About how long all that follows takes.</param>
+    /// <summary>Reports the start of a benchmark part.</summary>
+    /// <param name="part">The part's name.</param>
+    /// <param name="estimate">The part's estimated duration.</param>
+    /// <param name="afterwards">The estimated duration of all later parts.</param>
     public static void Begin(string part, TimeSpan estimate, TimeSpan afterwards)
     {
         lock (s_gate)
@@ -33,7 +37,7 @@ internal static class Progress
             Write(text);
     }
 
-    /// <summary>A line that stays.</summary>
+    /// <summary>Writes a line that is not overwritten.</summary>
     public static void Tell(string line)
     {
         lock (s_gate)

@@ -2,13 +2,13 @@ using System.Text.Json.Serialization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>The committed ratios, and where they come from.</summary>
+/// <summary>The committed baseline ratios, and the run that they come from.</summary>
 internal sealed record QuickRatios(string Commit, DateTimeOffset Began, Machine Machine, IReadOnlyDictionary<string, double> Ratios);
 
-/// <summary>The quick runs of one commit on this machine, newest last.</summary>
-/// <param name="Commit">Whose.</param>
-/// <param name="Last">The newest in full.</param>
-/// <param name="Ratios">Of each run.</param>
+/// <summary>The quick runs of one commit on this machine.</summary>
+/// <param name="Commit">The commit that was measured.</param>
+/// <param name="Last">The complete results of the latest run.</param>
+/// <param name="Ratios">The ratios of each run, oldest first.</param>
 internal sealed record QuickHistory(string Commit, Findings Last, IReadOnlyList<IReadOnlyDictionary<string, double>> Ratios)
 {
     private const int Most = 9;
@@ -18,7 +18,7 @@ internal sealed record QuickHistory(string Commit, Findings Last, IReadOnlyList<
         figure => figure,
         figure => Ratios.Where(r => r.ContainsKey(figure)).Select(r => r[figure]).Order().ToList() is var all ? all[all.Count / 2] : 0);
 
-    /// <summary>Adds a run; those of another commit tell nothing of this one.</summary>
+    /// <summary>Adds a run to the history, and discards the earlier runs if they measured another commit.</summary>
     public static QuickHistory After(QuickHistory? before, Findings run, IReadOnlyDictionary<string, double> ratios) => new(
         run.Machine.Commit,
         run,

@@ -1,17 +1,19 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>A figure as it is reported: its spread, and how it stands beside another of its run.</summary>
-/// <param name="Part">The part of the run that measured it.</param>
-/// <param name="Figure">What it is.</param>
-/// <param name="Unit">Its unit.</param>
-/// <param name="Rounds">How many rounds succeeded.</param>
-/// <param name="Failed">How many did not.</param>
-/// <param name="P5">One round in twenty is below.</param>
-/// <param name="Median">Half of them are below.</param>
-/// <param name="P95">One in twenty is above.</param>
-/// <param name="Worst">The worst round.</param>
-/// <param name="Peer">The figure that it is compared with.</param>
-/// <param name="Ratio">Its median by the peer's; null where the peer was not measured in this run.</param>
+/// <summary>The statistics of one figure, and its ratio to another figure of the same run.</summary>
+/// <param name="Part">The benchmark part that measured the figure.</param>
+/// <param name="Figure">The figure's name.</param>
+/// <param name="Unit">The unit of the values.</param>
+/// <param name="Rounds">The number of rounds that succeeded.</param>
+/// <param name="Failed">The number of rounds that failed.</param>
+/// <param name="P5">The 5th percentile.</param>
+/// <param name="Median">The median.</param>
+/// <param name="P95">The 95th percentile.</param>
+/// <param name="Worst">The maximum.</param>
+/// <param name="Peer">The name of the figure that this one is compared with.</param>
+/// <param name="Ratio">
+/// The median divided by the peer's median, or null if the peer was not measured in this run.
+/// </param>
 internal sealed record Row(
     string Part,
     string Figure,
@@ -34,7 +36,7 @@ internal sealed record Row(
             f.Peer is { } peer && medians.TryGetValue(peer, out var median) && median > 0 ? Short(f.Median / median) : null))];
     }
 
-    /// <summary>Four digits are more than any of it is good for.</summary>
+    /// <summary>Rounds to four significant digits, which is more than the precision of any measurement.</summary>
     private static double Short(double value) =>
         value == 0 ? 0 : Math.Round(value, (int)Math.Clamp(3 - Math.Floor(Math.Log10(Math.Abs(value))), 0, 12));
 }

@@ -2,23 +2,23 @@ using System.Globalization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Everything that a run has found, as a page in Markdown.</summary>
+/// <summary>Formats all results of a run as a Markdown report.</summary>
 internal static class Sheet
 {
-    private static readonly string[] Heads = ["figure", "unit", "rounds:", "median:", "p5–p95:", "worst:", "beside", "ratio:"];
+    private static readonly string[] Heads = ["figure", "unit", "rounds:", "median:", "p5–p95:", "worst:", "compared with", "ratio:"];
 
     public static string Page(Findings findings)
     {
         var (machine, began) = (findings.Machine, findings.Began.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
         var lines = new List<string>
         {
-            string.Create(CultureInfo.InvariantCulture, $"{(findings.Quick ? "A quick run" : "One run")} of {began}, {findings.Seconds / 60:0.#} min, commit {machine.Commit}: {machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, Linux {machine.Kernel}, .NET {machine.DotNet}{string.Concat(machine.Servers.Select(s => $", {s.Key} {s.Value}"))}; load average {machine.LoadBefore:0.0} at its begin, {machine.LoadAfter:0.0} at its end."),
+            string.Create(CultureInfo.InvariantCulture, $"{(findings.Quick ? "Quick run" : "Run")} of {began}, {findings.Seconds / 60:0.#} min, commit {machine.Commit}: {machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, Linux {machine.Kernel}, .NET {machine.DotNet}{string.Concat(machine.Servers.Select(s => $", {s.Key} {s.Value}"))}; load average {machine.LoadBefore:0.0} at the start, {machine.LoadAfter:0.0} at the end."),
             string.Empty,
             TextTable.Of(Heads, findings.Rows.Select(Cells)),
         };
         AddList(lines, "Not measured", findings.NotMeasured.Select(n => $"{n.Name}: {n.Why}"));
-        AddList(lines, "Told by the run", findings.Told);
-        AddList(lines, "Wrong", findings.Broken);
+        AddList(lines, "Notes", findings.Told);
+        AddList(lines, "Errors", findings.Broken);
         return string.Join('\n', lines) + '\n';
     }
 
@@ -29,7 +29,9 @@ internal static class Sheet
             lines.AddRange(["", $"### {title}", "", .. all]);
     }
 
-    /// <summary>Rounds that failed are told beside the others: they may have been the slow ones.</summary>
+    /// <summary>
+    /// Formats one row. It includes the number of failed rounds, because those may have been the slowest.
+    /// </summary>
     private static IReadOnlyList<string> Cells(Row row) =>
     [
         row.Figure, row.Unit, string.Create(CultureInfo.InvariantCulture, $"{row.Rounds}{(row.Failed > 0 ? $" (+{row.Failed} failed)" : string.Empty)}"),

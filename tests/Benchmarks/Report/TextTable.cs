@@ -1,10 +1,10 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>A table in Markdown whose columns are aligned for a terminal as well.</summary>
+/// <summary>Formats a Markdown table with padded columns, so that it is also readable in a terminal.</summary>
 internal static class TextTable
 {
-    /// <param name="heads">A head that ends with a colon is of a column that is aligned to the right.</param>
-    /// <param name="rows">As many cells each as there are heads.</param>
+    /// <param name="heads">The column headers. A trailing colon right-aligns the column.</param>
+    /// <param name="rows">The rows, each with one cell per header.</param>
     public static string Of(IReadOnlyList<string> heads, IEnumerable<IReadOnlyList<string>> rows)
     {
         var right = heads.Select(h => h.EndsWith(':')).ToList();

@@ -1,25 +1,33 @@
+using System.ComponentModel;
+using System.Reflection;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard;
+using AspireElection.Jobs;
+using AspireElection.Tests.Core;
 using AspireElection.Tests.Mistakes;
 using AspireElection.Workers.Settings;
 
 namespace AspireElection.Tests.Library;
 
-/// <summary>README and <c>docs/</c> as somebody reads them: tables that are tables, links that lead somewhere, no setting left out.</summary>
+/// <summary>
+/// Checks that the Markdown pages have valid tables and links, and document every setting and option.
+/// </summary>
 public sealed partial class DocumentTests
 {
     public static TheoryData<string> Pages =>
     [
         "README.md",
+        "CONTRIBUTING.md",
+        "SECURITY.md",
         .. Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "docs"), "*.md").Select(f => Path.GetRelativePath(SourceFolder.Root, f)).Order(StringComparer.Ordinal),
     ];
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void Every_table_has_a_head(string page)
+    public void Every_table_has_a_header_row(string page)
     {
         var lines = File.ReadAllLines(Path.Combine(SourceFolder.Root, page));
-        // Rows below an empty line are no table any more: they are shown with their bars.
+        // Rows that follow an empty line without a header are rendered as plain text.
         Assert.All(
             Enumerable.Range(0, lines.Length).Where(i => IsRow(lines[i]) && (i == 0 || !IsRow(lines[i - 1]))),
             first => Assert.Matches(@"^\|[\s:|-]+\|$", first + 1 < lines.Length ? lines[first + 1] : lines[first]));
@@ -29,7 +37,7 @@ public sealed partial class DocumentTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void Every_link_leads_somewhere(string page)
+    public void Every_relative_link_points_to_an_existing_file_and_heading(string page)
     {
         var file = Path.Combine(SourceFolder.Root, page);
         Assert.All(
@@ -45,23 +53,22 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void The_readme_is_read_in_one_go() =>
+    public void The_readme_has_at_most_120_lines() =>
         Assert.InRange(File.ReadLines(Path.Combine(SourceFolder.Root, "README.md")).Count(), 1, 120);
 
     [Fact]
-    public void Every_setting_of_a_worker_has_a_row()
+    public void The_demo_page_has_a_row_for_every_worker_setting()
     {
-        var lines = File.ReadAllLines(Path.Combine(SourceFolder.Root, "docs", "settings.md"));
+        var lines = File.ReadAllLines(Path.Combine(SourceFolder.Root, "docs", "demo.md"));
         Assert.All(SettingsTable.All, setting => Assert.Contains(
             lines, l => l.StartsWith(setting.Flag is null ? $"|  | `{setting.Variable}` |" : $"| `{setting.Flag}` | `{setting.Variable}` |", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public void Every_setting_of_the_page_is_named()
+    public void The_demo_page_names_every_setting_of_the_election_page()
     {
-        var settings = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "settings.md"));
-        var page = settings[settings.IndexOf("\n## The election page\n", StringComparison.Ordinal)..];
-        page = page[..page.IndexOf("\n## ", 1, StringComparison.Ordinal)];
+        var settings = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "demo.md"));
+        var page = Section(settings, "The election page");
         var known = Setting().Matches(DashboardSettings.Help).ToList();
         Assert.True(known.Count > 10, DashboardSettings.Help);
         Assert.All(
@@ -69,7 +76,38 @@ public sealed partial class DocumentTests
             name => Assert.Contains($"`{name}`", page, StringComparison.Ordinal));
     }
 
-    /// <summary>As GitHub makes it of a heading.</summary>
+    [Fact]
+    public void The_configuration_page_has_a_row_for_every_visible_settable_option()
+    {
+        var configuration = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "configuration.md"));
+        var types = LibraryAssemblies.All.SelectMany(assembly => assembly.GetExportedTypes())
+            .Where(type => type.Name.EndsWith("Options", StringComparison.Ordinal) && IsVisible(type))
+            .Concat([typeof(ElectionCallbacks), typeof(JobRetry)])
+            .ToList();
+        Assert.Contains(typeof(ElectionOptions), types);
+        Assert.All(types, type =>
+        {
+            var section = Section(configuration, type.Name);
+            Assert.All(
+                type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+                    .Where(property => property.SetMethod is { IsPublic: true } && IsVisible(property)),
+                property => Assert.Contains($"\n| `{property.Name}` |", section, StringComparison.Ordinal));
+        });
+
+        static bool IsVisible(MemberInfo member) =>
+            member.GetCustomAttribute<EditorBrowsableAttribute>()?.State != EditorBrowsableState.Never;
+    }
+
+    /// <summary>Returns the text from a second-level heading to the next one, or to the end of the page.</summary>
+    private static string Section(string page, string heading)
+    {
+        var start = page.IndexOf($"\n## {heading}\n", StringComparison.Ordinal);
+        Assert.True(start >= 0, $"The page has no section '{heading}'.");
+        var end = page.IndexOf("\n## ", start + 1, StringComparison.Ordinal);
+        return end < 0 ? page[start..] : page[start..end];
+    }
+
+    /// <summary>Returns the anchor that GitHub generates for a heading.</summary>
     private static string Anchor(string heading) =>
         NoneOfAnAnchor().Replace(heading.TrimStart('#').Trim().ToLowerInvariant(), "").Replace(' ', '-');
 
@@ -79,7 +117,7 @@ public sealed partial class DocumentTests
     [GeneratedRegex(@"[^\w\- ]")]
     private static partial Regex NoneOfAnAnchor();
 
-    // Of a line of help: the flag, which not each has, and the variable.
+    // Matches a line of the help text, and captures the optional flag and the environment variable.
     [GeneratedRegex(@"^  (--\S+)? +([A-Z]\w+) ", RegexOptions.Multiline)]
     private static partial Regex Setting();
 }

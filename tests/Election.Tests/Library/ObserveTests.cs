@@ -15,10 +15,13 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Library;
 
-/// <summary>What <c>docs/operate.md</c> promises to operators is what the code has: a name that changed would break their alerts in silence.</summary>
+/// <summary>
+/// Checks that <c>docs/operations.md</c> matches the telemetry and responses that the code produces. An unnoticed
+/// rename would silently break operators' alerts.
+/// </summary>
 public sealed partial class ObserveTests
 {
-    private static readonly string s_page = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "operate.md"));
+    private static readonly string s_page = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "operations.md"));
 
     private static readonly JsonSerializerOptions s_exactly = new(JsonSerializerDefaults.Web)
     {
@@ -28,7 +31,7 @@ public sealed partial class ObserveTests
     };
 
     [Fact]
-    public void Every_instrument_stands_there_with_its_kind_and_unit()
+    public void Every_instrument_is_documented_with_its_kind_and_unit()
     {
         RuntimeHelpers.RunClassConstructor(typeof(ElectionTelemetry).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(Alerts).TypeHandle);
@@ -55,7 +58,7 @@ public sealed partial class ObserveTests
     }
 
     [Fact]
-    public void Every_log_event_stands_there_with_its_id_level_and_words()
+    public void Every_log_event_is_documented_with_its_id_level_and_message()
     {
         var written = LibraryAssemblies.All.Append(typeof(Alerts).Assembly)
             .SelectMany(assembly => assembly.GetTypes())
@@ -68,7 +71,7 @@ public sealed partial class ObserveTests
     }
 
     [Fact]
-    public void The_answers_have_the_members_of_real_ones()
+    public void The_example_responses_have_the_same_properties_as_real_responses()
     {
         var answers = Block().Matches(s_page).Select(m => m.Groups[1].Value).ToList();
         Assert.Equal(2, answers.Count);
@@ -82,7 +85,7 @@ public sealed partial class ObserveTests
             Assert.Equal(Names(real.RootElement), Names(shown.RootElement));
         }
 
-        // In their order, which people who compare rely on.
+        // The order is compared too, because readers compare the example with a real response.
         static IEnumerable<string> Names(JsonElement element) => element.ValueKind switch
         {
             JsonValueKind.Array => element.EnumerateArray().SelectMany(Names),
@@ -92,7 +95,7 @@ public sealed partial class ObserveTests
     }
 
     [Fact]
-    public void The_event_lines_have_the_form_of_real_ones()
+    public void The_example_event_lines_have_the_format_of_real_event_lines()
     {
         const long Term = 1_795_338_843_234_567;
         var text = new EventText("node-1", colours: false);

@@ -7,10 +7,10 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace AspireElection.Tests.Library;
 
-/// <summary>What README and docs show to users of the library are programs that compile, and do what they say.</summary>
+/// <summary>Compiles every C# example in the README and in <c>docs/</c>, and runs two of them.</summary>
 public sealed partial class ReadmeTests
 {
-    // What the Web SDK puts before each file of a program.
+    // The implicit usings of the Web SDK.
     private const string Implicit = """
         global using System;
         global using System.Collections.Generic;
@@ -33,22 +33,23 @@ public sealed partial class ReadmeTests
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries).Select(path => MetadataReference.CreateFromFile(path))]);
 
     public static IEnumerable<object[]> All =>
-        from page in new[] { "README.md", "docs/use.md" }
+        from page in Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "docs"), "*.md")
+            .Select(file => $"docs/{Path.GetFileName(file)}").Order(StringComparer.Ordinal).Prepend("README.md")
         from number in Enumerable.Range(0, Programs(page).Count)
         select new object[] { page, number };
 
     [Theory]
     [MemberData(nameof(All))]
-    public void Every_program_compiles(string page, int number)
+    public void Every_example_compiles(string page, int number)
     {
         using var assembly = new MemoryStream();
         Assert.Empty(Compile($"shown-{number}", Programs(page)[number], assembly));
     }
 
     [Fact]
-    public Task The_one_of_the_readme_leads_does_its_work_and_ends_when_it_is_told() => RunAsync("README.md", 0, async running =>
+    public Task The_readme_example_becomes_leader_runs_its_job_and_exits_on_SIGTERM() => RunAsync("README.md", 0, async running =>
     {
-        await Wait.UntilAsync(() => running.Output.Any(line => Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")), "it works");
+        await Wait.UntilAsync(() => running.Output.Any(line => Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")), "the job has run");
         // Windows has no SIGTERM, so only the election is checked there.
         if (!OperatingSystem.IsWindows())
         {
@@ -58,22 +59,22 @@ public sealed partial class ReadmeTests
     });
 
     [Fact]
-    public Task The_one_without_a_host_leads_says_so_and_resigns() =>
-        RunAsync("docs/use.md", Programs("docs/use.md").FindIndex(p => p.Contains("new Candidate(", StringComparison.Ordinal)), async running =>
+    public Task The_example_without_a_host_becomes_leader_and_resigns() =>
+        RunAsync("docs/getting-started.md", Programs("docs/getting-started.md").FindIndex(p => p.Contains("new Candidate(", StringComparison.Ordinal)), async running =>
         {
             Assert.Equal(0, await running.EndAsync());
             Assert.Empty(running.Errors);
-            // Callbacks come beside the program's own lines, in no order with them.
-            Assert.Contains(running.Output, line => Regex.IsMatch(line, "^I lead under token [0-9]+$"));
+            // Callbacks run concurrently with the example's own output, so the order of the lines is not fixed.
+            Assert.Contains(running.Output, line => Regex.IsMatch(line, "^Became leader with token [0-9]+$"));
             Assert.Contains("node-1 leads", running.Output);
             Assert.Contains("Leader, led by node-1, alive: 1", running.Output);
-            Assert.Contains("I lead no more: Resigned", running.Output);
+            Assert.Contains("Lost leadership: Resigned", running.Output);
         });
 
     private static async Task RunAsync(string page, int number, Func<WorkerProcess, Task> use)
     {
         Assert.SkipWhen(WorkerProcess.IsSelfContained, "Requires the dotnet host, which a self-contained build does not have.");
-        // Beside the libraries that it uses, where the runtime looks for them.
+        // The assembly is written next to its dependencies, so that the runtime finds them.
         var program = Path.Combine(AppContext.BaseDirectory, $"shown-{Environment.ProcessId}-{Path.GetFileNameWithoutExtension(page)}.dll");
         using var folder = new LockFolder();
         try
@@ -101,7 +102,8 @@ public sealed partial class ReadmeTests
             [CSharpSyntaxTree.ParseText(Implicit), CSharpSyntaxTree.ParseText(program)],
             s_references.Value,
             new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
-        // Types of several test assemblies may have one name, of which the program uses none.
+        // Warnings are ignored: several test assemblies can define types with the same name, which the example does not
+        // use.
         return [.. compilation.Emit(into).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error).Select(d => d.ToString())];
     }
 

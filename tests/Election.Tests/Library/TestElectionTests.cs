@@ -7,13 +7,13 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AspireElection.Tests.Library;
 
-/// <summary>What users test their leader-only work with.</summary>
+/// <summary>Tests <see cref="TestElection"/>, with which applications test their leader-only work.</summary>
 public sealed class TestElectionTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Whom_the_test_names_leads_until_the_test_takes_the_seat_away()
+    public async Task The_chosen_node_leads_until_the_test_revokes_its_lease()
     {
         using var limit = new CancellationTokenSource(s_limit);
         await using var test = new TestElection();
@@ -36,7 +36,7 @@ public sealed class TestElectionTests
     }
 
     [Fact]
-    public async Task A_job_runs_when_the_test_says_so_and_tells_how_it_ended()
+    public async Task RunJobAsync_runs_the_job_on_the_leader_and_returns_its_state()
     {
         using var limit = new CancellationTokenSource(s_limit);
         await using var test = new TestElection();
@@ -56,7 +56,7 @@ public sealed class TestElectionTests
     }
 
     [Fact]
-    public async Task A_nightly_job_is_due_by_the_clock_of_the_test()
+    public async Task A_daily_job_becomes_due_when_the_fake_clock_advances()
     {
         using var limit = new CancellationTokenSource(s_limit);
         var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
@@ -65,7 +65,7 @@ public sealed class TestElectionTests
         var printer = host.Services.GetRequiredService<Printer>();
         printer.HasPaper = true;
         await test.LeadAsync(host.GetElection("shop"), limit.Token);
-        await Wait.UntilAsync(() => printer.Printed == 1, "it is printed");
+        await Wait.UntilAsync(() => printer.Printed == 1, "the job has run");
         // The next run is scheduled when the first one completes.
         await host.GetElection("shop").WaitForJobAsync("report", limit.Token);
         clock.Advance(TimeSpan.FromHours(24));
@@ -76,11 +76,11 @@ public sealed class TestElectionTests
                 clock.Advance(TimeSpan.FromMilliseconds(100));
                 return printer.Printed == 2;
             },
-            "it is printed again");
+            "the job has run again");
     }
 
     [Fact]
-    public async Task Migrations_of_a_service_are_waited_for_before_a_host_serves_and_run_once()
+    public async Task Migrations_run_once_before_the_host_starts_and_not_again_in_a_new_term()
     {
         using var limit = new CancellationTokenSource(s_limit);
         await using var test = new TestElection();

@@ -5,7 +5,9 @@ using AspireElection.Tests.Hosting;
 
 namespace AspireElection.Tests.Library;
 
-/// <summary>Replicas that wait for a job of the leader before they serve.</summary>
+/// <summary>
+/// Tests <c>WaitForJobAsync</c>, with which a replica waits for a leader's job before it serves requests.
+/// </summary>
 public sealed class WaitForJobTests : IAsyncDisposable
 {
     private static readonly JobSchedule Hourly = JobSchedule.Every(TimeSpan.FromHours(1));
@@ -18,7 +20,7 @@ public sealed class WaitForJobTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_replica_gets_the_leadership_for_a_job_that_the_leader_lacks_and_its_priority_never_changes(bool runsOnce)
+    public async Task A_replica_requests_a_handover_for_a_job_the_leader_lacks_without_changing_its_priority(bool runsOnce)
     {
         await using var old = await ShortLease("old", election => election.AddJob("warm", JobSchedule.Once("v1"), () => { })).LeadAsync();
         await old.WaitForAsync("warm");
@@ -34,7 +36,7 @@ public sealed class WaitForJobTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_replica_whose_job_fails_returns_the_leadership()
+    public async Task A_replica_resigns_if_the_job_it_took_over_for_fails()
     {
         await using var old = await ShortLease("old", _ => { }).LeadAsync();
         var firstTerm = old.Node.Snapshot().Term;
@@ -48,7 +50,7 @@ public sealed class WaitForJobTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_replica_requests_nothing_from_a_leader_that_has_the_job_and_logs_its_error()
+    public async Task A_replica_logs_the_error_and_requests_no_handover_if_the_job_fails_on_the_leader()
     {
         await using var leader = await Failing("leader").LeadAsync();
         await using var follower = Failing("follower");
@@ -101,6 +103,9 @@ public sealed class WaitForJobTests : IAsyncDisposable
     [InlineData("Shop", false)]
     public void Build_time_tools_are_recognized_by_their_entry_assembly(string assembly, bool isTool) => Assert.Equal(isTool, BuildTool.Is(assembly));
 
-    /// <summary>A leader yields to a request only after its first lease.</summary>
+    /// <summary>
+    /// Creates a replica with a short lease, because a leader yields to a handover request only after the first lease
+    /// duration of its term.
+    /// </summary>
     private Replica ShortLease(string node, Action<ElectionBuilder> add) => new(node, _store, add, options => options.LeaseDuration = TimeSpan.FromSeconds(3));
 }
