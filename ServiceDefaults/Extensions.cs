@@ -9,10 +9,10 @@ using OpenTelemetry.Trace;
 
 namespace AspireElection.ServiceDefaults;
 
-/// <summary>What every service of this application has in common: telemetry and health.</summary>
+/// <summary>Configures the telemetry and health checks that all services of this application share.</summary>
 public static class Extensions
 {
-    /// <summary>The tag of a health check that tells whether the process is alive, not whether it is of use.</summary>
+    /// <summary>The tag of liveness checks, as opposed to readiness checks.</summary>
     public const string LiveTag = "live";
 
     private const string NamelessRequests = "Microsoft.AspNetCore.Hosting.SuppressActivityOpenTelemetryData";
@@ -34,8 +34,8 @@ public static class Extensions
     }
 
     /// <summary>
-    /// Maps <c>/health</c> (200 or 503 by all checks) and <c>/alive</c> (by those tagged <see cref="LiveTag"/>); both
-    /// say in one line why, where something is wrong.
+    /// Maps <c>/health</c>, which runs all checks, and <c>/alive</c>, which runs those tagged <see cref="LiveTag"/>.
+    /// Both respond with 200 or 503, and with one line that includes the reason for any failure.
     /// </summary>
     public static WebApplication MapDefaultEndpoints(this WebApplication app)
     {
@@ -50,7 +50,7 @@ public static class Extensions
 
     private static void ConfigureOpenTelemetry(this IHostApplicationBuilder builder)
     {
-        // Else requests have neither names nor attributes, by which those of probes could be told.
+        // By default request activities have no name or attributes, which are needed to filter out health probes.
         if (!AppContext.TryGetSwitch(NamelessRequests, out _))
             AppContext.SetSwitch(NamelessRequests, false);
         builder.Logging.AddOpenTelemetry(logging =>

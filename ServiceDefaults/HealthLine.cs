@@ -3,7 +3,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.ServiceDefaults;
 
-/// <summary>The answer of a health endpoint: the status, and why it is not <c>Healthy</c>, in one line.</summary>
+/// <summary>
+/// Writes a health report as one line: the status, followed by the description of each failing check.
+/// </summary>
 internal static class HealthLine
 {
     public static Task WriteAsync(HttpContext context, HealthReport report)

@@ -4,8 +4,8 @@ using OpenTelemetry;
 namespace AspireElection.ServiceDefaults;
 
 /// <summary>
-/// Drops the traces of health probes, of the connections between peers and to open pages, and of who only looks: they would bury those of the elections. What
-/// is left is called by its path, which no request of ours has more than a few of.
+/// Drops the traces of health probes, peer connections, live page updates and status polling, which would bury the
+/// election traces. Other requests are named after their path, which is safe because there are few distinct paths.
 /// </summary>
 internal sealed class QuietProbes : BaseProcessor<Activity>
 {

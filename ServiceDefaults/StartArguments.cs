@@ -1,11 +1,11 @@
 namespace AspireElection.ServiceDefaults;
 
-/// <summary>What each web application of ours is told when its builder is made.</summary>
+/// <summary>Host arguments that all web applications in this solution pass to their builder.</summary>
 internal static class StartArguments
 {
     /// <summary>
-    /// Its settings stay what they were at its start. A host watches its settings files otherwise, by an inotify instance, of which a
-    /// usual Linux gives a user 128: on a machine with that many replicas the next one could not start.
+    /// Disables reloading of configuration files. Each watching host uses an inotify instance, and Linux typically
+    /// allows 128 per user, so a machine with that many replicas could not start another.
     /// </summary>
     public static string[] SettingsStay { get; } = ["--hostBuilder:reloadConfigOnChange=false"];
 }

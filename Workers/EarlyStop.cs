@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace AspireElection.Workers;
 
 /// <summary>
-/// An order to stop that comes before the host listens to signals. The process would end with the signal's code, as if it had
-/// died; it holds nothing yet, so it ends in order.
+/// Handles a stop signal that arrives before the host has registered its own handlers. By default the process would
+/// exit with the signal's code, as if it had crashed. It holds no lease yet, so it can exit immediately with code 0.
 /// </summary>
 internal sealed class EarlyStop : IHostedService, IDisposable
 {
@@ -14,7 +14,10 @@ internal sealed class EarlyStop : IHostedService, IDisposable
         PosixSignalRegistration.Create(PosixSignal.SIGINT, End),
     ];
 
-    /// <summary>The host listens by now, and elections begin only when all is started: from here on a stop resigns first.</summary>
+    /// <summary>
+    /// Unregisters the handlers. The host handles signals from now on and resigns before it stops; elections start only
+    /// after all hosted services have started.
+    /// </summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         Dispose();

@@ -4,16 +4,16 @@ using AspireElection.Workers.Stores;
 
 namespace AspireElection.Workers;
 
-/// <summary>Runs a worker until it is told to stop, and sees to it that it then ends: resigned first, and soon.</summary>
+/// <summary>Runs a worker until shutdown is requested, and ensures that it resigns and then exits promptly.</summary>
 internal static class OrderlyExit
 {
-    /// <summary>A worker could not start: a line on standard error says why.</summary>
+    /// <summary>The exit code if the worker could not start. The reason is written to standard error.</summary>
     public const int NotStarted = 1;
 
-    /// <summary>Settings are wrong: lines on standard error say which.</summary>
+    /// <summary>The exit code if settings are invalid. Each error is written to standard error.</summary>
     public const int WrongSettings = 2;
 
-    // Telemetry is flushed meanwhile; where its endpoint hangs, that must not keep the process.
+    // Disposal flushes telemetry. An unresponsive telemetry endpoint must not keep the process alive.
     private static readonly TimeSpan LongestEnd = TimeSpan.FromSeconds(1);
 
     public static async Task<int> RunToEndAsync(this WebApplication app, WorkerSettings settings)
@@ -26,7 +26,7 @@ internal static class OrderlyExit
         }
         catch (OperationCanceledException) when (app.Lifetime.ApplicationStopping.IsCancellationRequested)
         {
-            // It was told to stop before everything had started, or its time for stopping was over.
+            // Shutdown was requested before startup completed, or the shutdown timeout expired.
             return await EndedAsync(app);
         }
         catch (Exception exception) when (ListenUrls.Refused(settings.UrlsSource, settings.Urls, exception) is { } line)
@@ -52,12 +52,12 @@ internal static class OrderlyExit
     {
         try
         {
-            // Exporters block in their disposal, hence a thread that may be left behind.
+            // Exporters block while they are disposed, so disposal runs on a thread that can be abandoned.
             await Task.Run(() => app.DisposeAsync().AsTask()).WaitAsync(LongestEnd);
         }
         catch (TimeoutException)
         {
-            // What has not ended by now ends with the process; the seat was given back before.
+            // The lease is already released, and the remaining work ends with the process.
         }
     }
 }

@@ -12,7 +12,7 @@ using AspireElection.Workers.Stores;
 
 namespace AspireElection.Workers;
 
-/// <summary>A worker: one node of an election, its jobs, what it prints and what it answers over HTTP.</summary>
+/// <summary>The demo worker: one node of an election, with its jobs, console output and HTTP endpoints.</summary>
 internal static class Program
 {
     public static async Task<int> Main(string[] arguments)
@@ -33,15 +33,15 @@ internal static class Program
         }
         catch (StoreUnavailableException unusable)
         {
-            // What a node keeps itself cannot be used: nobody else's return would mend that.
+            // The node's local storage is unusable. Unlike a server outage, this does not resolve by waiting.
             await Console.Error.WriteLineAsync(unusable.Message);
             return OrderlyExit.NotStarted;
         }
     }
 
-    /// <param name="settings">What the worker was told.</param>
-    /// <param name="lines">Where its event lines go.</param>
-    /// <param name="extend">What a test adds.</param>
+    /// <param name="settings">The validated settings.</param>
+    /// <param name="lines">The writer for event lines.</param>
+    /// <param name="extend">Adds further jobs or services, for example in tests.</param>
     public static WebApplication Build(WorkerSettings settings, LineWriter lines, Action<ElectionBuilder>? extend = null)
     {
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions

@@ -2,26 +2,27 @@ using AspireElection.Dashboard;
 
 namespace AspireElection.Hosting;
 
-/// <summary>The election page in anyone's application.</summary>
+/// <summary>Extension methods that add the election page to an ASP.NET Core application.</summary>
 public static class ElectionDashboardExtensions
 {
     /// <summary>
-    /// Shows who leads the elections of this host, their members, jobs and history: <c>app.MapElectionDashboard("/election")</c>. The page is live,
-    /// works without JavaScript, and needs no other service or middleware.
+    /// Maps the election page, which shows the leader, members, jobs and history of each election of this host:
+    /// <c>app.MapElectionDashboard("/election")</c>. The page updates live, works without JavaScript, and requires no
+    /// other services or middleware.
     /// </summary>
     /// <param name="app">The application.</param>
-    /// <param name="pattern">Where the page is.</param>
+    /// <param name="pattern">The route prefix of the page. Default: <c>/election</c>.</param>
     /// <param name="policy">
-    /// Who passes this authorization policy can also resign the leadership of this node, and run its jobs now. Null, the default: the page is
-    /// read-only. To let fewer people see it, add <c>.RequireAuthorization(…)</c>.
+    /// The authorization policy whose users may also make this node resign and run its jobs on demand. Default: null,
+    /// which makes the page read-only. To restrict who can view the page, add <c>.RequireAuthorization(…)</c>.
     /// </param>
-    /// <exception cref="InvalidOperationException">The host has no election.</exception>
+    /// <exception cref="InvalidOperationException">No election is registered with the host.</exception>
     public static RouteGroupBuilder MapElectionDashboard(this IEndpointRouteBuilder app, string pattern = "/election", string? policy = null)
     {
         ArgumentNullException.ThrowIfNull(app);
         var candidates = app.ServiceProvider.GetService<Elections>()?.Candidates ?? [];
         if (candidates.Count == 0)
-            throw new InvalidOperationException($"This host has no election to show: add one by {nameof(ElectionHostExtensions.AddElection)}.");
+            throw new InvalidOperationException($"The election page requires an election. Call {nameof(ElectionHostExtensions.AddElection)} first.");
         var settings = new PageSettings
         {
             Elections = [.. candidates.Select(c => c.Election)],

@@ -3,18 +3,20 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Health checks of an election.</summary>
+/// <summary>Extension methods that add health checks for an election.</summary>
 public static class ElectionHealthExtensions
 {
-    /// <summary>The tag of the check that says whether the process is alive, not whether it is of use.</summary>
+    /// <summary>The tag of the liveness check. The readiness check has no tag.</summary>
     public const string LiveTag = "live";
 
     /// <summary>
-    /// Adds two checks. <c>election NAME</c> is for readiness: leaders and followers are equally healthy, a node whose store was not reached for
-    /// a lease is not. <c>election NAME loop</c>, with the tag <see cref="LiveTag"/>, is for liveness: it fails if only a restart helps.
+    /// Adds a readiness check and a liveness check for an election. The readiness check, <c>election NAME</c>, treats
+    /// leaders and followers alike and is unhealthy once the store has been unavailable for one lease duration. The
+    /// liveness check, <c>election NAME loop</c>, has the tag <see cref="LiveTag"/> and fails only if the process must
+    /// be restarted.
     /// </summary>
-    /// <param name="checks">The host's.</param>
-    /// <param name="election">One that this host takes part in.</param>
+    /// <param name="checks">The health checks builder.</param>
+    /// <param name="election">The name of an election that is registered with this host.</param>
     public static IHealthChecksBuilder AddElection(this IHealthChecksBuilder checks, string election)
     {
         ArgumentNullException.ThrowIfNull(checks);

@@ -4,10 +4,13 @@ using System.Net.Sockets;
 
 namespace AspireElection.AspNetCore;
 
-/// <summary>The address by which this host, a container or a pod is on its network.</summary>
+/// <summary>Finds the network address of this machine, container or pod.</summary>
 internal static class HostInterface
 {
-    /// <summary>Of the interface that leads out, else of any; IPv4 before IPv6. Null where there is loopback alone.</summary>
+    /// <summary>
+    /// Returns an address of this host, preferring interfaces that have a gateway and IPv4 over IPv6. Returns null if
+    /// the host has only loopback addresses.
+    /// </summary>
     public static IPAddress? Address()
     {
         try
@@ -15,14 +18,14 @@ internal static class HostInterface
             return NetworkInterface.GetAllNetworkInterfaces()
                 .Where(i => i.OperationalStatus != OperationalStatus.Down)
                 .Select(i => i.GetIPProperties())
-                // The bridges of a container engine on this host lead nowhere.
+                // Interfaces without a gateway, such as a container engine's bridges, are unreachable from other hosts.
                 .OrderBy(i => i.GatewayAddresses.Count == 0)
                 .SelectMany(i => i.UnicastAddresses.Select(a => a.Address).OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork))
                 .FirstOrDefault(a => !IPAddress.IsLoopback(a) && !a.IsIPv6LinkLocal);
         }
         catch (NetworkInformationException)
         {
-            // A host that does not show its interfaces.
+            // Some platforms do not allow listing the network interfaces.
             return null;
         }
     }

@@ -2,10 +2,10 @@ using System.Net;
 
 namespace AspireElection.AspNetCore;
 
-/// <summary>Hosts that somebody has allowed: names, names below a domain, addresses and ranges of them.</summary>
+/// <summary>An allowlist of host names, wildcard domains, IP addresses and IP ranges.</summary>
 internal sealed class HostList
 {
-    /// <summary>What an item may be, in words for people.</summary>
+    /// <summary>Describes the accepted syntax, for error messages.</summary>
     public const string Allowed = "names, *.example.org, addresses or ranges such as 10.0.0.0/8, comma separated";
 
     public static readonly HostList None = new([], [], "");
@@ -21,10 +21,10 @@ internal sealed class HostList
         _text = text;
     }
 
-    /// <summary>Whether it names no other host than this machine by its loopback.</summary>
+    /// <summary>Whether the list is empty or contains only loopback hosts.</summary>
     public bool IsThisMachine => _text.Length == 0 || _text.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback);
 
-    /// <summary>Null where an item is none of them.</summary>
+    /// <summary>Parses a comma-separated list. Returns null if any item is invalid.</summary>
     public static HostList? Parse(string text)
     {
         var names = new List<string>();
@@ -44,7 +44,7 @@ internal sealed class HostList
         return new(names, ranges, text);
     }
 
-    /// <param name="host">As in a URL: an address of IPv6 has brackets.</param>
+    /// <param name="host">The host as it appears in a URL, so an IPv6 address is in brackets.</param>
     public bool Has(string host) => AddressOf(host) is { } address
         ? _ranges.Any(r => r.Contains(address))
         : _names.Any(n => n.StartsWith('*')
@@ -56,12 +56,14 @@ internal sealed class HostList
 
     public static bool IsLoopbackUrl(string url) => Uri.TryCreate(url, UriKind.Absolute, out var uri) && IsLoopback(uri.Host);
 
-    /// <summary>Null for a name. An address of IPv4 that is written as one of IPv6 is the same.</summary>
+    /// <summary>
+    /// Parses a host as an IP address, converting an IPv4-mapped IPv6 address to IPv4. Returns null for a host name.
+    /// </summary>
     public static IPAddress? AddressOf(string host) =>
         Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6 && IPAddress.TryParse(host, out var address)
             ? address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address
             : null;
 
-    /// <summary>As it was given.</summary>
+    /// <summary>Returns the text that the list was parsed from.</summary>
     public override string ToString() => _text;
 }

@@ -4,21 +4,23 @@ using Microsoft.AspNetCore.Http.Extensions;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Endpoints that only the leader answers.</summary>
+/// <summary>Extension methods that restrict endpoints to the leader.</summary>
 public static class LeaderEndpointExtensions
 {
     /// <summary>
-    /// Has only the leader answer: <c>app.MapPost("/orders", …).RequireLeader("shop")</c>. Another node sends the caller on to the leader
-    /// (307, which keeps method and body). While nobody is known to lead it answers 503 with <c>Retry-After</c>.
+    /// Restricts an endpoint to the leader: <c>app.MapPost("/orders", …).RequireLeader("shop")</c>. Other nodes
+    /// redirect to the leader with status 307, which preserves the method and body. While no leader is known, they
+    /// respond with 503 and a <c>Retry-After</c> header.
     /// </summary>
     /// <remarks>
-    /// The leader is asked at the moment of the call, and may lose the seat while it answers: what must not be written by a past leader carries
-    /// its fencing token.
+    /// Leadership is checked when the request arrives, and the node can lose it while handling the request. Protect
+    /// writes that a former leader must not make with the fencing token.
     /// </remarks>
-    /// <param name="endpoint">An endpoint or a group of them, of whatever kind.</param>
-    /// <param name="election">One that this host takes part in.</param>
+    /// <param name="endpoint">An endpoint or endpoint group of any kind.</param>
+    /// <param name="election">The name of an election that is registered with this host.</param>
     /// <param name="redirect">
-    /// False: always 503, so that a load balancer tries the next node. For callers that cannot reach the nodes themselves.
+    /// Whether followers redirect to the leader. If false, they always respond with 503, so that a load balancer tries
+    /// the next node. Use false if clients cannot reach individual nodes. Default: true.
     /// </param>
     public static TBuilder RequireLeader<TBuilder>(this TBuilder endpoint, string election, bool redirect = true)
         where TBuilder : IEndpointConventionBuilder
@@ -40,7 +42,7 @@ public static class LeaderEndpointExtensions
         if (redirect && AddressOf(seen, candidate.Id) is { } address && MayGoTo(address, http.Request))
         {
             http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
-            // Not joined as a relative address: a path that begins with two slashes would name another host.
+            // Resolving the path as a relative URI would let a path that starts with two slashes select another host.
             http.Response.Headers.Location = address.GetLeftPart(UriPartial.Authority) + http.Request.GetEncodedPathAndQuery();
             return Task.CompletedTask;
         }
@@ -48,21 +50,27 @@ public static class LeaderEndpointExtensions
         http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
         http.Response.Headers.RetryAfter = Math.Max(1, Math.Ceiling(seen.LeaseRemaining.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
         return http.Response.WriteAsync(seen.Leader is null
-            ? $"nobody leads '{candidate.Election}' at the moment\n"
-            : $"{seen.Leader.NodeId} leads '{candidate.Election}', and this node does not\n");
+            ? $"election '{candidate.Election}' currently has no leader\n"
+            : $"this node is not the leader of election '{candidate.Election}'; the leader is {seen.Leader.NodeId}\n");
     }
 
-    /// <summary>Where another node leads. One that was granted the seat before it listened has told its address since, as a member.</summary>
+    /// <summary>
+    /// Returns the leader's address if the leader is another node. A node that acquired the lease before it was
+    /// listening has no address in the lease, so its member record is the fallback.
+    /// </summary>
     private static Uri? AddressOf(ElectionSnapshot seen, CandidateId self)
     {
         if (seen.Leader is not { } leader || leader.Incarnation == self.Incarnation)
             return null;
         var told = leader.Address ?? seen.Members.FirstOrDefault(m => m.Id.Incarnation == leader.Incarnation)?.Address;
-        // Others may write into the store: only what is plainly the address of a web server is followed.
+        // The store may have other writers, so only a plain HTTP or HTTPS URL is accepted as a redirect target.
         return Uri.TryCreate(told, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" } ? address : null;
     }
 
-    /// <summary>Behind a proxy the leader's address may be the caller's own machine, or lead out of TLS.</summary>
+    /// <summary>
+    /// Rejects redirects that are unsafe behind a proxy: to a loopback address, which would be a remote client's own
+    /// machine, and from HTTPS to HTTP.
+    /// </summary>
     private static bool MayGoTo(Uri leader, HttpRequest request) =>
         (!HostList.IsLoopback(leader.Host) || HostList.IsLoopback(request.Host.Host)) && (!request.IsHttps || leader.Scheme == Uri.UriSchemeHttps);
 }

@@ -5,27 +5,32 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 
 namespace AspireElection.AspNetCore;
 
-/// <summary>Where others reach this very node: known once it listens, and never the address of a proxy before it.</summary>
+/// <summary>
+/// Determines the address at which other nodes reach this node directly, without a proxy. It is known once the server
+/// is listening.
+/// </summary>
 internal static class ServerAddress
 {
-    /// <param name="server">The host's.</param>
-    /// <param name="host">What somebody said it is; null: worked out.</param>
-    /// <param name="port">Likewise.</param>
-    /// <returns>An absolute URL; null while the node does not listen.</returns>
+    /// <param name="server">The host's web server.</param>
+    /// <param name="host">The configured host, or null to derive it from the server's bindings.</param>
+    /// <param name="port">The configured port, or null to use the bound port.</param>
+    /// <returns>An absolute URL, or null while the server is not listening.</returns>
     public static string? Of(IServer server, string? host = null, int? port = null)
     {
         if (server.Features.Get<IServerAddressesFeature>()?.Addresses is not { Count: > 0 } addresses)
             return null;
-        // A socket or a pipe is none to which others could go.
+        // Other nodes cannot connect to a Unix socket or a named pipe.
         var bound = addresses.Select(BindingAddress.Parse).Where(b => b is { IsUnixPipe: false, IsNamedPipe: false }).ToList();
         if (bound.Count == 0)
             return null;
-        // What only this machine reaches is told where there is nothing else.
+        // A loopback address is advertised only if there is no other.
         var best = bound.Find(b => !HostList.IsLoopback(b.Host)) ?? bound[0];
         return $"{best.Scheme}://{host ?? (best.Host is "*" or "+" or "0.0.0.0" or "[::]" ? OfHost() : best.Host)}:{port ?? best.Port}";
     }
 
-    /// <summary>An address that binds to everything is none to which others could go.</summary>
+    /// <summary>
+    /// Returns a concrete address of this host to replace a wildcard binding, which clients cannot connect to.
+    /// </summary>
     private static string OfHost() => HostInterface.Address() switch
     {
         null => $"{IPAddress.Loopback}",

@@ -6,12 +6,13 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Adds elections to a web application.</summary>
+/// <summary>Extension methods that add elections to an ASP.NET Core application.</summary>
 public static class WebElectionExtensions
 {
     /// <summary>
-    /// As for any host; and other nodes are told where this one listens, unless <see cref="ElectionOptions.Address"/> says otherwise. Where an
-    /// Aspire AppHost has given the project an election, it can ask this node who leads, and tell it to resign.
+    /// Adds an election to a web application. Unless <see cref="ElectionOptions.Address"/> is set, the node advertises
+    /// the address that its server listens on. If an Aspire AppHost has configured the project with
+    /// <c>WithElection</c>, the AppHost can also query this node for the leader and make it resign.
     /// </summary>
     /// <inheritdoc cref="ElectionHostExtensions.AddElection(IHostApplicationBuilder, string, Action{ElectionOptions}?)"/>
     public static ElectionBuilder AddElection(this WebApplicationBuilder builder, string election, Action<ElectionOptions>? configure = null)

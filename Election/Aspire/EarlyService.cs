@@ -3,14 +3,15 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.Resources;
 
 /// <summary>
-/// Runs beside Aspire from its very start. Aspire's own service has started only when all processes are created, which is
-/// after the servers that they wait for are healthy: whatever starts behind it has missed all before.
+/// A background service that starts before Aspire's own hosted service. Aspire's service finishes starting only after
+/// it has created all processes, which requires the servers they wait for to be healthy. A service that started after
+/// it would miss all earlier events.
 /// </summary>
 internal abstract class EarlyService : BackgroundService, IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken) => base.StartAsync(cancellationToken);
 
-    /// <summary>It runs already.</summary>
+    /// <summary>Does nothing, because <see cref="StartingAsync"/> has already started the service.</summary>
     public sealed override Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -3,20 +3,25 @@ using AspireElection.Resources;
 
 namespace Aspire.Hosting;
 
-/// <summary>Gives a project an election.</summary>
+/// <summary>Extension methods that add an election to an Aspire project resource.</summary>
 public static class ElectionResourceExtensions
 {
     private const string TokenVariable = "ELECTION_ADMIN_TOKEN";
 
-    /// <summary>
-    /// Has the replicas of a project elect a leader: <c>builder.AddProject&lt;Projects.Api&gt;("api").WithReplicas(3).WithElection("shop", redis)</c>. The
-    /// replicas are called <c>api-1</c>, <c>api-2</c> and so on. The Aspire dashboard shows the role and the term of each, and has the commands Resign and
-    /// Pause renewals.
-    /// </summary>
-    /// <remarks>The project itself adds the election of this name (<c>AddElection</c> of the package AspireElection.AspNetCore) and has an HTTP endpoint.</remarks>
-    /// <param name="project">The project. Say how many replicas it has before.</param>
-    /// <param name="election">The election's name.</param>
-    /// <param name="store">Where the election lives. The project gets its connection string, and waits for it. Null: it needs none, or has it already.</param>
+    /// <summary>Configures the replicas of a project to elect a leader:
+    /// <c>builder.AddProject&lt;Projects.Api&gt;("api").WithReplicas(3).WithElection("shop", redis)</c>.
+    /// The replicas are named <c>api-1</c>, <c>api-2</c> and so on. The Aspire dashboard shows the role and term of
+    /// each replica, and offers the commands Resign and Pause renewals.</summary>
+    /// <remarks>
+    /// The project must have an HTTP endpoint, and must register an election with the same name by calling
+    /// <c>AddElection</c> from the AspireElection.AspNetCore package.
+    /// </remarks>
+    /// <param name="project">The project. Call <c>WithReplicas</c> before this method.</param>
+    /// <param name="election">The name of the election.</param>
+    /// <param name="store">
+    /// The resource that stores the election. The project receives its connection string and waits for it. Default:
+    /// null, for a project that needs no store resource or already references it.
+    /// </param>
     public static IResourceBuilder<ProjectResource> WithElection(
         this IResourceBuilder<ProjectResource> project, string election, IResourceBuilder<IResourceWithConnectionString>? store = null)
     {

@@ -2,20 +2,25 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Resources;
 
-/// <summary>How long the command "Pause renewals" keeps a leader from renewing: longer than its lease, or it would stay the leader.</summary>
-/// <param name="Seconds">As long, in whole seconds.</param>
-/// <param name="Lease">The workers' lease.</param>
+/// <summary>
+/// The duration of the "Pause renewals" command. It must exceed the lease duration, or the leader would keep its lease.
+/// </summary>
+/// <param name="Seconds">The duration of the pause, in whole seconds.</param>
+/// <param name="Lease">The lease duration of the replicas.</param>
 internal sealed record PausedRenewals(int Seconds, TimeSpan Lease)
 {
     private const double Leases = 1.5;
     private static readonly TimeSpan Default = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5); // as the workers allow
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5); // The limit of the admin endpoints.
 
-    /// <param name="leaseDuration">LEASE_DURATION, which the workers inherit; where it is none they do not start, and nobody is paused.</param>
+    /// <param name="leaseDuration">
+    /// The value of LEASE_DURATION, which the workers inherit. If it is invalid, the workers do not start, so the
+    /// fallback does not matter.
+    /// </param>
     public static PausedRenewals Of(string? leaseDuration)
     {
         var lease = DurationText.Parse(leaseDuration ?? "") ?? Default;
-        // etcd grants whole seconds, rounded up.
+        // etcd rounds lease durations up to whole seconds.
         var pause = Math.Ceiling(Math.Ceiling(lease.TotalSeconds) * Leases);
         return new((int)Math.Min(pause, Longest.TotalSeconds), lease);
     }
@@ -23,6 +28,6 @@ internal sealed record PausedRenewals(int Seconds, TimeSpan Lease)
     public string Drill => $"pause?for={Seconds}s";
 
     public string Description => TimeSpan.FromSeconds(Seconds) > Lease
-        ? $"The leader does not renew its lease for {Seconds} s: another replica leads when it has run out"
-        : $"The leader does not renew its lease for {Seconds} s, the longest pause there is: its lease is longer, and it stays the leader";
+        ? $"Pauses the leader's renewals for {Seconds} s. Another replica takes over when the lease expires"
+        : $"Pauses the leader's renewals for {Seconds} s, the maximum. The lease lasts longer, so the leader does not change";
 }

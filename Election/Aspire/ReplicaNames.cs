@@ -3,26 +3,32 @@ using System.Globalization;
 
 namespace AspireElection.Resources;
 
-/// <summary>Calls the replicas of a project <c>worker-1</c>, <c>worker-2</c> … in place of eight random letters for each.</summary>
+/// <summary>
+/// Names the replicas of a project <c>worker-1</c>, <c>worker-2</c> and so on, instead of with a random suffix.
+/// </summary>
 /// <remarks>
-/// Aspire names no replica of a project that has its annotation of instances. That annotation is not public: with an
-/// Aspire that has another one the replicas get Aspire's own names, and the workers are called by those.
+/// Aspire does not generate replica names for a project that already has its instances annotation. That annotation is
+/// internal. If a version of Aspire changes it, the replicas and their nodes fall back to Aspire's generated names.
 /// </remarks>
 internal static class ReplicaNames
 {
     private const string Aspire = "Aspire.Hosting.ApplicationModel";
 
-    /// <summary>So many replicas, each with a name that is its resource's and its node's.</summary>
+    /// <summary>
+    /// Sets the number of replicas and gives each a name that serves as both resource name and node ID.
+    /// </summary>
     public static IResourceBuilder<ProjectResource> WithNamedReplicas(this IResourceBuilder<ProjectResource> project, int replicas)
     {
         if (Instances(project.Resource.Name, replicas) is { } named) project.WithAnnotation(named);
         return project
             .WithReplicas(replicas)
-            // One name for all of them, which they would inherit from the AppHost; empty, it counts as unset.
+            // Otherwise all replicas could inherit the same node ID from the AppHost. An empty value counts as unset.
             .WithEnvironment("NODE_ID", "");
     }
 
-    /// <summary>Aspire's annotation of instances; null where it has no such one.</summary>
+    /// <summary>
+    /// Creates Aspire's instances annotation by reflection. Returns null if this version of Aspire lacks it.
+    /// </summary>
     internal static IResourceAnnotation? Instances(string project, int replicas)
     {
         var aspire = typeof(IResourceAnnotation).Assembly;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.Resources;
 
-/// <summary>Commands of each replica in the Aspire dashboard that move the seat.</summary>
+/// <summary>Adds the Aspire dashboard commands that move leadership away from a replica.</summary>
 internal static class WorkerCommands
 {
     public const string Resign = "resign";
@@ -13,7 +13,7 @@ internal static class WorkerCommands
         var pause = PausedRenewals.Of(worker.ApplicationBuilder.Configuration["LEASE_DURATION"]);
         return worker
             .WithCommand(Resign, "Resign", c => RunAsync(worker.Resource, election, token, "resign", c),
-                Options("Hands the seat to another replica; its jobs drain first", "ArrowExit", hasButton: true))
+                Options("Drains the leader's jobs and hands leadership over to another replica", "ArrowExit", hasButton: true))
             .WithCommand(Pause, "Pause renewals", c => RunAsync(worker.Resource, election, token, pause.Drill, c), Options(pause.Description, "Pause"));
     }
 
@@ -21,7 +21,7 @@ internal static class WorkerCommands
     {
         Description = description,
         IconName = icon,
-        // Aspire has room for two buttons in a row, and one is Stop.
+        // The Aspire dashboard shows two buttons per row, and one of them is Stop.
         IsHighlighted = hasButton,
         UpdateState = context => context.ResourceSnapshot is { State.Text: var state, HealthStatus: HealthStatus.Healthy } replica
             && state == KnownResourceStates.Running && WorkerRoles.RoleIn(replica) == WorkerRoles.Leader
@@ -29,13 +29,16 @@ internal static class WorkerCommands
             : ResourceCommandState.Disabled,
     };
 
-    /// <summary>A command of Aspire's own over HTTP would reach whichever replica the shared address leads to.</summary>
+    /// <summary>
+    /// Sends a command to one specific replica. Aspire's built-in HTTP commands go through the shared endpoint, which
+    /// can route to any replica.
+    /// </summary>
     private static async Task<ExecuteCommandResult> RunAsync(ProjectResource workers, string? name, string token, string drill, ExecuteCommandContext context)
     {
         if (await WorkersElection.AskAsync(workers, name, token, context.CancellationToken) is not { } election)
-            return Failed("no worker answers");
+            return Failed("no replica responded");
         if (election.ReplicaOf(context.ResourceName) is not { } replica)
-            return Failed($"{context.ResourceName} takes no part in {election.Election} yet");
+            return Failed($"{context.ResourceName} has not joined election '{election.Election}' yet");
         return await election.DrillAsync(replica, drill, token, context.CancellationToken) is { } problem
             ? Failed(problem)
             : CommandResults.Success();

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Resources;
 
-/// <summary>Shows in the Aspire dashboard what each replica is in the election, and in which term.</summary>
+/// <summary>Shows each replica's role and term in the Aspire dashboard.</summary>
 internal sealed class WorkerRoles(ProjectResource workers, string? election, string token, ResourceNotificationService notifications, TimeProvider clock) : EarlyService
 {
     public const string Role = "election.role";
@@ -16,7 +16,10 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
     /// <summary>Aspire's proxy can leave a request to a starting replica unanswered, which must not delay the next poll for long.</summary>
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Whether Aspire has each replica running. Telling it of another one would make a resource that is none.</summary>
+    /// <summary>
+    /// Whether each replica that Aspire has reported is running. Only these IDs may be updated, because an update for
+    /// an unknown ID creates a phantom resource.
+    /// </summary>
     private readonly ConcurrentDictionary<string, bool> _runs = new();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -67,7 +70,7 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
             var member = runs ? seen.ReplicaOf(id) : null;
             var role = member is null ? "none" : seen.RoleOf(member);
             var term = member is null ? 0 : seen.Leader?.Term ?? member.Term;
-            // Aspire passes on only what is news.
+            // Aspire forwards an update only if the snapshot has changed.
             await notifications.PublishUpdateAsync(workers, id, replica => replica with
             {
                 Properties = [.. replica.Properties.Where(p => p.Name is not (Role or Term)), Shown(Role, "Role", role), Shown(Term, "Term", $"{term}")],
@@ -76,12 +79,13 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
         }
     }
 
-    /// <summary>One that is not highlighted is behind "Show all properties".</summary>
+    /// <summary>Creates a highlighted property. Aspire hides other properties behind "Show all properties".</summary>
     private static ResourcePropertySnapshot Shown(string name, string label, string value) =>
         new(name, value) { DisplayName = label, IsHighlighted = true };
 
     /// <summary>
-    /// The replica's own address, called by its role: of all that Aspire's list of resources shows, only the text of a link is free.
+    /// Creates a link to the replica that is labeled with its role. Link text is the only free-form text in Aspire's
+    /// resource list.
     /// </summary>
     private static IEnumerable<UrlSnapshot> OwnPage(MemberSeen? member, string role, long term) => member?.LocalAddress is { } address
         ? [new UrlSnapshot(Name: null, address.AbsoluteUri, IsInternal: false) { DisplayProperties = new(role == Leader ? $"{role}, term {term}" : role, SortOrder: 1) }]
@@ -91,7 +95,7 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
 internal static class WorkerRolesExtensions
 {
     public static void ShowRoles(this IDistributedApplicationBuilder builder, IResourceBuilder<ProjectResource> workers, string? election, string token) =>
-        // Not by AddHostedService: it takes services of one type for one.
+        // AddHostedService would register only one instance of this type, but each project needs its own.
         builder.Services.AddSingleton<IHostedService>(services => new WorkerRoles(
             workers.Resource, election, token, services.GetRequiredService<ResourceNotificationService>(), TimeProvider.System));
 }

@@ -4,13 +4,13 @@ using AspireElection.AspNetCore.Orders;
 
 namespace AspireElection.Resources;
 
-/// <summary>The election as any worker tells it: who takes part, and who leads.</summary>
-/// <param name="Election">Its name.</param>
-/// <param name="Leader">Who leads, or null.</param>
-/// <param name="Members">All that take part.</param>
+/// <summary>The state of an election as a replica reports it to the AppHost.</summary>
+/// <param name="Election">The name of the election.</param>
+/// <param name="Leader">The current leader, or null if there is none.</param>
+/// <param name="Members">All members of the election.</param>
 internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IReadOnlyList<MemberSeen> Members)
 {
-    /// <summary>Where a replica answers its AppHost.</summary>
+    /// <summary>The base path of a replica's admin endpoints.</summary>
     private const string Root = "/_election";
 
     private static readonly HttpClient Http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
@@ -20,11 +20,14 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
         MaxResponseContentBufferSize = 1024 * 1024,
     };
 
-    /// <summary>Asks at the shared address of the replicas. Null where none answers, or none takes part in this election.</summary>
+    /// <summary>
+    /// Queries the shared endpoint of the replicas. Returns null if no replica responds, or if the one that responds
+    /// has not joined the election.
+    /// </summary>
     /// <param name="workers">The project.</param>
-    /// <param name="election">The election's name; null: its first one.</param>
-    /// <param name="token">That of the replicas.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <param name="election">The name of the election, or null for the project's first election.</param>
+    /// <param name="token">The admin token of the replicas.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
     public static async Task<WorkersElection?> AskAsync(ProjectResource workers, string? election, string token, CancellationToken cancellationToken)
     {
         if (workers.GetEndpoint("http") is not { Exists: true, IsAllocated: true } endpoint)
@@ -37,7 +40,7 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
         catch (Exception e) when (e is HttpRequestException or JsonException
             || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            return null; // none runs, or the one asked is just ending
+            return null; // No replica is running, or the one that received the request is shutting down.
         }
     }
 
@@ -51,49 +54,54 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
     }
 
     /// <summary>
-    /// The member that runs as this replica, whose name it has; null where it takes no part. After a restart its last life may
-    /// still be listed.
+    /// Finds the member whose node ID is the replica's name, or returns null. After a restart the previous incarnation
+    /// may still be listed, so the member with the latest heartbeat is used.
     /// </summary>
     public MemberSeen? ReplicaOf(string resourceId) =>
         Members.Where(m => m.NodeId == resourceId).MaxBy(m => m.LastHeartbeat);
 
-    /// <summary>What the replica is; the seat decides who leads, what a node last said of itself may be old.</summary>
+    /// <summary>
+    /// Returns a member's role. The lease determines the leader, because a member record can be stale.
+    /// </summary>
     public string RoleOf(MemberSeen member) =>
         Leader?.NodeId == member.NodeId && Leader.Address == member.Address ? "leader"
         : member.Role == "leader" ? "follower"
         : member.Role;
 
-    /// <summary>Runs a drill on a replica; answers why it does not, or null.</summary>
+    /// <summary>
+    /// Sends a failover test command to a replica. Returns an error message, or null if it was accepted.
+    /// </summary>
     public async Task<string?> DrillAsync(MemberSeen replica, string drill, string token, CancellationToken cancellationToken)
     {
-        // Orders go in the clear, so to this machine alone.
+        // Commands are not encrypted, so they are sent only to loopback addresses.
         if (replica.LocalAddress is not { } address)
-            return $"{replica.NodeId} has no address on this machine";
+            return $"{replica.NodeId} has no loopback address";
         if (await ProblemAtAsync(address, replica, token, cancellationToken) is { } problem)
-            return $"{problem}: nothing was sent";
+            return $"{problem}; the command was not sent";
         try
         {
             return await DrillProof.SendAsync(
                 Http, address, Election, $"{Root}/{Election}/{drill}", $"{replica.NodeId}#{replica.InstanceId}", token, cancellationToken, Root) switch
             {
                 HttpStatusCode.Accepted => null,
-                HttpStatusCode.Conflict => $"{replica.NodeId} does not lead",
-                HttpStatusCode.NotFound => $"{replica.NodeId} is of an older version, or has no token: update it",
-                var status => $"{replica.NodeId} answered {(int)status}",
+                HttpStatusCode.Conflict => $"{replica.NodeId} is not the leader",
+                HttpStatusCode.NotFound => $"{replica.NodeId} runs an older version or has no admin token; update it",
+                var status => $"{replica.NodeId} responded with status {(int)status}",
             };
         }
         catch (HttpRequestException refused)
         {
-            return $"{replica.NodeId} was not reached: {refused.Message}";
+            return $"{replica.NodeId} is unreachable: {refused.Message}";
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"{replica.NodeId} did not answer within {Http.Timeout.TotalSeconds:0} s; it may obey still";
+            return $"{replica.NodeId} did not respond within {Http.Timeout.TotalSeconds:0} s; it may still run the command";
         }
     }
 
     /// <summary>
-    /// Asks whether the replica is still there: a port of this machine that a dead worker had may be somebody else's by now.
+    /// Verifies that the replica still owns its address, because another process may have bound the port after the
+    /// replica exited. Returns an error message, or null on success.
     /// </summary>
     private async Task<string?> ProblemAtAsync(Uri address, MemberSeen replica, string token, CancellationToken cancellationToken)
     {
@@ -101,29 +109,32 @@ internal sealed record WorkersElection(string Election, LeaderSeen? Leader, IRea
         {
             var answer = await GetAsync(address, token, cancellationToken);
             var there = JsonSerializer.Deserialize<WorkerSeen[]>(answer, JsonSerializerOptions.Web) ?? [];
-            return there.Contains(new WorkerSeen(Election, replica.NodeId, replica.InstanceId)) ? null : $"at {address.Authority} answers another than {replica.NodeId}";
+            return there.Contains(new WorkerSeen(Election, replica.NodeId, replica.InstanceId)) ? null : $"the process at {address.Authority} is not {replica.NodeId}";
         }
         catch (JsonException)
         {
-            return $"what answers at {address.Authority} is no worker";
+            return $"the process at {address.Authority} is not an election node";
         }
         catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            return $"{replica.NodeId} was not reached";
+            return $"{replica.NodeId} is unreachable";
         }
     }
 }
 
-/// <summary>Who leads, in which term.</summary>
+/// <summary>The leader and its term, as a replica reports them.</summary>
 internal sealed record LeaderSeen(string NodeId, string? Address, long Term);
 
-/// <summary>Who a worker says that it is.</summary>
+/// <summary>The identity that a replica reports for itself.</summary>
 internal sealed record WorkerSeen(string Election, string NodeId, string InstanceId);
 
-/// <summary>A node that takes part.</summary>
+/// <summary>A member of the election, as a replica reports it.</summary>
 internal sealed record MemberSeen(string NodeId, string InstanceId, string? Address, string Role, long Term, DateTimeOffset LastHeartbeat)
 {
-    /// <summary>Its address, where that is one of this machine: whoever can write into the store may have written any.</summary>
+    /// <summary>
+    /// The member's address if it is an HTTP or HTTPS loopback address, otherwise null. Anyone with write access to the
+    /// store can set the address, so it is not trusted.
+    /// </summary>
     public Uri? LocalAddress =>
         Uri.TryCreate(Address, UriKind.Absolute, out var address) && address.IsLoopback && address.Scheme is "http" or "https" ? address : null;
 }

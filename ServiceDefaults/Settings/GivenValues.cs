@@ -1,16 +1,20 @@
 namespace AspireElection.ServiceDefaults.Settings;
 
-/// <summary>A value of a setting and where it was given, in the user's own words.</summary>
-/// <param name="Source">The flag or the variable.</param>
-/// <param name="Text">The value.</param>
-/// <param name="Rank">Where it came from: 2 a flag, 1 the environment, 0 appsettings.</param>
+/// <summary>The raw value of a setting and its source.</summary>
+/// <param name="Source">The flag or variable, spelled as the user supplied it.</param>
+/// <param name="Text">The raw value.</param>
+/// <param name="Rank">
+/// The precedence of the source: 2 for a flag, 1 for the environment, 0 for appsettings.json.
+/// </param>
 internal sealed record GivenValue(string Source, string Text, int Rank)
 {
-    /// <summary>Without the value, which may be a secret and which a record would show.</summary>
+    /// <summary>Omits the value, which may be a secret. The generated record method would print it.</summary>
     public override string ToString() => Source;
 }
 
-/// <summary>What was given for each setting: flags win over the environment, the environment over appsettings.</summary>
+/// <summary>
+/// The raw values of all settings. Flags override environment variables, which override appsettings.json.
+/// </summary>
 internal sealed class GivenValues
 {
     private readonly Dictionary<Setting, GivenValue> _values = [];
@@ -18,7 +22,7 @@ internal sealed class GivenValues
 
     private GivenValues(IReadOnlyList<Setting> known) => _known = known;
 
-    /// <summary>Whether somebody asked for help.</summary>
+    /// <summary>Whether the arguments include a help flag.</summary>
     public bool Help { get; private set; }
 
     public GivenValue? this[Setting setting] => _values.GetValueOrDefault(setting);
@@ -33,7 +37,7 @@ internal sealed class GivenValues
         var given = new GivenValues(known);
         foreach (var setting in known)
         {
-            // An empty variable counts as unset: that is how shells and compose files take one away.
+            // An empty variable counts as unset, because that is how shells and Compose files clear one.
             if (environment(setting.Variable) is { Length: > 0 } variable)
                 given._values[setting] = new GivenValue(setting.Variable, variable, 1);
             else if (appSettings(setting.Key) is { Length: > 0 } text)
@@ -60,8 +64,8 @@ internal sealed class GivenValues
             var flag = equals > 0 ? argument[..equals] : argument;
             if (_known.FirstOrDefault(s => s.Flag == flag) is not { } setting)
             {
-                problems.Add($"{flag} is no flag; allowed: {string.Join(' ', _known.Select(s => s.Flag).OfType<string>())}");
-                // Its value, if it has one, is no flag of its own.
+                problems.Add($"{flag} is not a known flag; allowed: {string.Join(' ', _known.Select(s => s.Flag).OfType<string>())}");
+                // Skip the flag's value, if any, so that it is not reported as another unknown flag.
                 if (equals < 0 && flag.StartsWith('-') && i + 1 < arguments.Count && !arguments[i + 1].StartsWith('-'))
                     i++;
                 continue;
@@ -73,17 +77,20 @@ internal sealed class GivenValues
             else if (i + 1 < arguments.Count && !arguments[i + 1].StartsWith("--", StringComparison.Ordinal))
                 value = arguments[++i];
             if (!seen.Add(setting))
-                problems.Add($"{flag} is given twice{Again(setting, value)}; allowed: once");
+                problems.Add($"{flag} is specified twice{Again(setting, value)}; specify it only once");
             else if (value is null)
-                problems.Add($"{flag} has no value; allowed: {setting.Meaning}");
+                problems.Add($"{flag} has no value; expected: {setting.Meaning}");
             else if (string.IsNullOrWhiteSpace(value))
-                problems.Add($"{flag} is empty; allowed: {setting.Meaning}");
+                problems.Add($"{flag} is empty; expected: {setting.Meaning}");
             else
                 _values[setting] = new GivenValue(flag, value, 2);
         }
     }
 
-    /// <summary>The value that was given again, unless it is a secret or may hold one, as an address with a user does.</summary>
+    /// <summary>
+    /// Formats the repeated value for an error message, unless it is a secret or may contain one, such as a URL with
+    /// credentials.
+    /// </summary>
     private static string Again(Setting setting, string? value) =>
-        value is null || setting.Secret || value.Contains('@', StringComparison.Ordinal) ? string.Empty : $", again as '{value}'";
+        value is null || setting.Secret || value.Contains('@', StringComparison.Ordinal) ? string.Empty : $", the second time as '{value}'";
 }

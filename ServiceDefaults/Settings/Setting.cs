@@ -1,19 +1,19 @@
 namespace AspireElection.ServiceDefaults.Settings;
 
-/// <summary>One setting: its flag, its environment variable (also its key in appsettings), and its words for people.</summary>
-/// <param name="Flag">Such as <c>--store</c>; null where there is none, as with secrets.</param>
-/// <param name="Variable">The environment variable.</param>
-/// <param name="Default">The default in words.</param>
-/// <param name="Meaning">What it does.</param>
+/// <summary>Defines a setting: its flag, its environment variable and its help text.</summary>
+/// <param name="Flag">The flag, such as <c>--store</c>, or null if there is none. Secrets have no flag.</param>
+/// <param name="Variable">The environment variable, which is also the key in appsettings.json.</param>
+/// <param name="Default">A description of the default value.</param>
+/// <param name="Meaning">A description of the setting.</param>
 internal sealed record Setting(string? Flag, string Variable, string Default, string Meaning)
 {
-    /// <summary>Never shown, not even when it is wrong.</summary>
+    /// <summary>Whether the value must never be printed, even in an error message.</summary>
     public bool Secret { get; init; }
 
-    /// <summary>The same key as .NET's configuration spells it: <c>__</c> stands for a level.</summary>
+    /// <summary>The .NET configuration key, in which <c>:</c> replaces the <c>__</c> separator.</summary>
     public string Key => Variable.Replace("__", ":", StringComparison.Ordinal);
 
-    /// <summary>The settings as <c>--help</c> lists them, a line each.</summary>
+    /// <summary>Formats settings for <c>--help</c>, one per line.</summary>
     public static string Lines(IEnumerable<Setting> settings) => string.Join('\n', settings.Select(s =>
         $"  {s.Flag,-17} {s.Variable,-28} {s.Meaning}" + (s.Default.Length > 0 ? $" (default: {s.Default})" : string.Empty)));
 }

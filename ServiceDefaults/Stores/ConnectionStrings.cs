@@ -4,7 +4,10 @@ using StackExchange.Redis;
 
 namespace AspireElection.ServiceDefaults.Stores;
 
-/// <summary>The addresses of servers; never shown, because they hold passwords. No record: the text of one would show them.</summary>
+/// <summary>
+/// The connection strings of the configured servers. They contain passwords, so this is not a record, whose
+/// <c>ToString</c> would print them.
+/// </summary>
 internal sealed class ConnectionStrings(
     string? redis, string? postgres, EtcdOptions? etcd, GivenValue? redisFrom, GivenValue? postgresFrom, GivenValue? etcdFrom)
 {
@@ -36,7 +39,7 @@ internal sealed class ConnectionStrings(
 
     private static readonly HashSet<string> s_ofEtcd = new(StringComparer.OrdinalIgnoreCase) { "Username", "Password", "CaFile", "CertificateFile", "KeyFile" };
 
-    private const string NotShown = "wrong (not shown, it may hold a password)";
+    private const string NotShown = "invalid (the value is not shown because it may contain a password)";
 
     private static string? ReadRedis(GivenValue given, List<string> problems)
     {
@@ -45,7 +48,7 @@ internal sealed class ConnectionStrings(
         {
             if (text is not null && ConfigurationOptions.Parse(text).EndPoints.Count > 0)
             {
-                // Without it the client gives up for good when the server is away at the start.
+                // By default the client fails permanently if the server is unavailable at startup.
                 return text.Contains("abortConnect", StringComparison.OrdinalIgnoreCase)
                     ? text
                     : text + ",abortConnect=false";
@@ -53,12 +56,12 @@ internal sealed class ConnectionStrings(
         }
         catch (ArgumentException wrong) when (CanBeShown(wrong.ParamName, text!.Split(',')))
         {
-            problems.Add($"{given.Source} has the parameter {wrong.ParamName}, which is none of Redis's; leave it out");
+            problems.Add($"{given.Source} contains the unknown Redis parameter {wrong.ParamName}; remove it");
             return null;
         }
         catch (Exception exception) when (exception is ArgumentException or FormatException or OverflowException)
         {
-            // The client's own words may repeat the password; the line below says what is allowed instead.
+            // The client's error message may contain the password, so the generic message below is used instead.
         }
 
         problems.Add($"{given.Source} is {NotShown}; allowed: host:6379,password=…,ssl=false or redis://user:password@host:6379/0");
@@ -72,7 +75,10 @@ internal sealed class ConnectionStrings(
             .FirstOrDefault(name => !s_ofEtcd.Contains(name) && CanBeShown(name, parts));
     }
 
-    /// <summary>Whether it is the name of a parameter, and no part of a password that has the separator in it.</summary>
+    /// <summary>
+    /// Returns whether the text is safe to print: it must be a parameter name, and not the tail of a password that
+    /// contains the separator.
+    /// </summary>
     private static bool CanBeShown(string? name, string[] parts) =>
         name is not null && name.All(char.IsAsciiLetter)
         && Array.FindIndex(parts, part => part.TrimStart().StartsWith($"{name}=", StringComparison.OrdinalIgnoreCase)) is > 0 and var place
@@ -84,7 +90,7 @@ internal sealed class ConnectionStrings(
             return settings;
         problems.Add(unknown is null
             ? $"{given.Source} is {NotShown}; allowed: {DatabaseUrl.Allowed}"
-            : $"{given.Source} has the parameter {unknown}, which is none of PostgreSQL's; leave it out");
+            : $"{given.Source} contains the unknown PostgreSQL parameter {unknown}; remove it");
         return null;
     }
 
@@ -96,19 +102,19 @@ internal sealed class ConnectionStrings(
             foreach (var (name, file) in ((string, string?)[])[("CaFile", options.CaFile), ("CertificateFile", options.CertificateFile), ("KeyFile", options.KeyFile)])
             {
                 if (file is not null && !File.Exists(file))
-                    problems.Add($"{given.Source} names the {name} '{file}'; allowed: a PEM file that is there");
+                    problems.Add($"{given.Source} sets {name} to '{file}', which does not exist; allowed: an existing PEM file");
             }
 
             return options;
         }
         catch (FormatException) when (UnknownToEtcd(given.Text) is { } name)
         {
-            problems.Add($"{given.Source} has the parameter {name}, which is none of etcd's; leave it out");
+            problems.Add($"{given.Source} contains the unknown etcd parameter {name}; remove it");
             return null;
         }
         catch (FormatException)
         {
-            problems.Add($"{given.Source} is {NotShown}; allowed: http://host:2379, several separated by commas, ;Username=…;Password=…");
+            problems.Add($"{given.Source} is {NotShown}; allowed: comma-separated http://host:2379 URLs, optionally followed by ;Username=…;Password=…");
             return null;
         }
     }

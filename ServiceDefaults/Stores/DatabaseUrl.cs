@@ -4,10 +4,12 @@ using Npgsql;
 
 namespace AspireElection.ServiceDefaults.Stores;
 
-/// <summary>The address of a PostgreSQL database in each form that people have at hand, as an Npgsql string.</summary>
+/// <summary>
+/// Converts a PostgreSQL URI, libpq keyword string or Npgsql connection string to an Npgsql connection string.
+/// </summary>
 internal static partial class DatabaseUrl
 {
-    /// <summary>What to tell somebody whose address could not be read.</summary>
+    /// <summary>Describes the accepted formats, for error messages.</summary>
     public const string Allowed =
         "postgres://user:password@host:5432/database, host=… user=… password=… dbname=…, or an Npgsql connection string";
 
@@ -35,23 +37,25 @@ internal static partial class DatabaseUrl
         ["options"] = "Options",
         ["search_path"] = "Search Path",
         ["target_session_attrs"] = "Target Session Attributes",
-        // As Prisma writes them.
+        // Prisma uses these parameter names.
         ["schema"] = "Search Path",
         ["connection_limit"] = "Maximum Pool Size",
     };
 
     /// <summary>
-    /// When a silent connection is given up: the stores decide that for each of their sessions, by the lease. And how others are told of a
-    /// pooler, which the stores find out by themselves.
+    /// Parameters that are accepted and ignored. The store derives the keep-alive settings of each session from the
+    /// lease duration, and it detects a connection pooler itself.
     /// </summary>
     private static readonly HashSet<string> WithoutEffect = new(StringComparer.OrdinalIgnoreCase)
     {
         "keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout", "pgbouncer", "pool_timeout", "uselibpqcompat",
     };
 
-    /// <summary>Null when it is none of the forms.</summary>
-    /// <param name="text">What was given.</param>
-    /// <param name="unknown">The parameter that was not understood, where it can be shown.</param>
+    /// <summary>
+    /// Returns the Npgsql connection string, or null if the text is not valid in any supported format.
+    /// </summary>
+    /// <param name="text">The configured value.</param>
+    /// <param name="unknown">The name of the unknown parameter that caused the failure, if it is safe to print.</param>
     public static string? Parse(string text, out string? unknown)
     {
         unknown = null;
@@ -67,7 +71,7 @@ internal static partial class DatabaseUrl
         }
         catch (Exception exception) when (exception is ArgumentException or FormatException or OverflowException or InvalidCastException)
         {
-            // The client's own words may repeat the password; the caller says what is allowed instead.
+            // The client's error message may contain the password, so the caller reports the accepted formats instead.
             return null;
         }
     }
@@ -94,7 +98,7 @@ internal static partial class DatabaseUrl
         {
             var parts = pair.Split('=', 2);
             var name = Decode(parts[0]);
-            // With an @ after it, the question mark was one of a password that is not escaped.
+            // If an @ follows, the question mark was part of an unescaped password, which must not be printed.
             if (!IsKnown(name) && parts.Length == 2 && !query.Contains('@', StringComparison.Ordinal) && Word().IsMatch(name))
                 throw new UnknownParameterException(name);
             Set(settings, name, parts.Length == 2 ? Decode(parts[1]) : throw new FormatException());
@@ -103,7 +107,9 @@ internal static partial class DatabaseUrl
         return settings;
     }
 
-    /// <summary>One host with its port apart, as most tools show it; several as Npgsql lists them.</summary>
+    /// <summary>
+    /// Sets a single host and its port as separate keywords, or several hosts as one Npgsql host list.
+    /// </summary>
     private static void SetHosts(NpgsqlConnectionStringBuilder settings, string hosts)
     {
         if (hosts.Contains(',', StringComparison.Ordinal))
@@ -119,10 +125,12 @@ internal static partial class DatabaseUrl
         Set(settings, "port", match.Groups["port"].Value);
     }
 
-    /// <summary><c>key=value</c> words as libpq reads them: quoted by <c>'</c>, escaped by <c>\</c>.</summary>
+    /// <summary>
+    /// Parses libpq <c>key=value</c> pairs, which are quoted with <c>'</c> and escaped with <c>\</c>.
+    /// </summary>
     private static NpgsqlConnectionStringBuilder? Keywords(string text)
     {
-        // "Host=a;Username=b" would be one word here; it is the form of Npgsql.
+        // "Host=a;Username=b" is an Npgsql connection string, but would parse here as a single pair.
         if (NpgsqlForm().IsMatch(QuotedForm().Replace(text, string.Empty)))
             return null;
         var rest = text.Trim();
@@ -130,7 +138,8 @@ internal static partial class DatabaseUrl
         while (rest.Length > 0)
         {
             var match = KeywordForm().Match(rest);
-            // One known word is enough to tell the form; a first one that is none may be Npgsql's, with a space in it.
+            // One known keyword identifies the libpq format. An unknown first keyword may be an Npgsql keyword that
+            // contains a space.
             if (!match.Success || !IsKnown(match.Groups["key"].Value))
                 return settings.Count == 0 ? null : throw new FormatException();
             var value = match.Groups["quoted"].Success ? match.Groups["quoted"].Value : match.Groups["plain"].Value;
@@ -149,7 +158,7 @@ internal static partial class DatabaseUrl
             throw new FormatException();
         if (name is "Port" && int.Parse(value, NumberStyles.None, CultureInfo.InvariantCulture) is < 1 or > 65535)
             throw new FormatException();
-        // verify-full and read-write are written without the dash in Npgsql, where no-verify is the same as require.
+        // Npgsql spells modes such as verify-full without the hyphen, and its Require mode is equivalent to no-verify.
         settings[name] = name is not "SSL Mode" ? value
             : value.Equals("no-verify", StringComparison.OrdinalIgnoreCase) ? "Require"
             : value.Replace("-", string.Empty, StringComparison.Ordinal);

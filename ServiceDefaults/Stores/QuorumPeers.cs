@@ -4,20 +4,25 @@ using AspireElection.Timing;
 
 namespace AspireElection.ServiceDefaults.Stores;
 
-/// <summary>The cluster of the quorum store, as each peer and each onlooker is told of it.</summary>
-/// <param name="Peers">All peers with their addresses, in the order in which they were given.</param>
-/// <param name="InitialLeaders">Who may stand and vote from the start; empty for all.</param>
-/// <param name="ClusterKey">What they share; never shown.</param>
+/// <summary>The cluster configuration of the quorum store, which peers and read-only clients share.</summary>
+/// <param name="Peers">The ID and address of every peer, in the configured order.</param>
+/// <param name="InitialLeaders">
+/// The peers that are initially eligible to campaign and vote. Empty means all peers.
+/// </param>
+/// <param name="ClusterKey">The shared secret, which must never be printed.</param>
 internal sealed record QuorumPeers(IReadOnlyList<KeyValuePair<string, Uri>> Peers, IReadOnlyList<string> InitialLeaders, string ClusterKey)
 {
     public IEnumerable<string> Ids => Peers.Select(p => p.Key);
 
     public IReadOnlyDictionary<string, Uri> Addresses => Peers.ToDictionary(p => p.Key, p => p.Value, StringComparer.Ordinal);
 
-    /// <summary>Without the key, which a record would show.</summary>
+    /// <summary>Omits the cluster key, which the generated record method would print.</summary>
     public override string ToString() => string.Join(", ", Ids);
 
-    /// <summary>Looks at the settings wherever they are given, so that a mistake is told at once; null with another store.</summary>
+    /// <summary>
+    /// Reads the quorum settings, or returns null if another store is selected. The settings are validated whenever
+    /// they are present, so that errors are reported early.
+    /// </summary>
     public static QuorumPeers? Read(GivenValues given, string store, List<string> problems)
     {
         var before = problems.Count;
@@ -29,17 +34,17 @@ internal sealed record QuorumPeers(IReadOnlyList<KeyValuePair<string, Uri>> Peer
         if (store != "quorum")
             return null;
         if (given[SharedSettings.Peers] is null)
-            problems.Add($"{SharedSettings.Peers.Flag} is not given; allowed with --store quorum: id=http://host:port items, comma separated, this node included");
+            problems.Add($"{SharedSettings.Peers.Flag} is required with --store quorum; allowed: a comma-separated list of id=http://host:port, including this node");
         if (key is null)
         {
-            problems.Add($"{SharedSettings.ClusterKey.Variable} is not given; allowed with --store quorum: "
+            problems.Add($"{SharedSettings.ClusterKey.Variable} is required with --store quorum; allowed: "
                 + $"a secret of at least {QuorumOptions.ShortestKey} characters, the same on every node");
         }
 
         return problems.Count > before || peers is null || key is null ? null : new QuorumPeers(peers, initial, key.Text);
     }
 
-    /// <summary>For somebody who is no peer.</summary>
+    /// <summary>Creates a read-only store for a process that is not a peer.</summary>
     public IElectionStore Watch() => new WatchedQuorum(new QuorumClient(Addresses, InitialLeaders, ClusterKey, BootClock.Instance));
 
     private static List<KeyValuePair<string, Uri>>? ReadPeers(GivenValues given, List<string> problems)
@@ -47,16 +52,17 @@ internal sealed record QuorumPeers(IReadOnlyList<KeyValuePair<string, Uri>> Peer
         if (given[SharedSettings.Peers] is not { } told)
             return null;
         var peers = told.Text.Split(',').Select(Peer).ToList();
-        // Of two peers with one address the second finds its port taken, or both are one and the same host elsewhere.
+        // Addresses must be unique: two peers with one address would either compete for the port or be the same remote
+        // process.
         if (peers.TrueForAll(p => p is not null) && peers.DistinctBy(p => p!.Value.Key).Count() == peers.Count
             && peers.DistinctBy(p => p!.Value.Value.Authority).Count() == peers.Count)
         {
             return [.. peers.Select(p => p!.Value)];
         }
 
-        // A password that was given with an address must not be shown.
-        var text = told.Text.Contains('@', StringComparison.Ordinal) ? "has a user or a password" : $"is '{told.Text}'";
-        problems.Add($"{told.Source} {text}; allowed: id=http://host:port items, comma separated, each id and each address once");
+        // A URL may contain a password, which must not be printed.
+        var text = told.Text.Contains('@', StringComparison.Ordinal) ? "contains a user name or password" : $"is '{told.Text}'";
+        problems.Add($"{told.Source} {text}; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses");
         return null;
     }
 
@@ -66,7 +72,7 @@ internal sealed record QuorumPeers(IReadOnlyList<KeyValuePair<string, Uri>> Peer
             return [];
         var ids = told.Text.Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal).ToList();
         if (!ids.TrueForAll(id => peers is null ? ElectionOptionsValidator.IsName(id) : peers.Exists(p => p.Key == id)))
-            problems.Add($"{told.Source} is '{told.Text}'; allowed: ids of {SharedSettings.Peers.Flag}, comma separated");
+            problems.Add($"{told.Source} is '{told.Text}'; allowed: comma-separated IDs from {SharedSettings.Peers.Flag}");
         return ids;
     }
 

@@ -2,13 +2,18 @@ using System.Globalization;
 
 namespace AspireElection.ServiceDefaults.Stores;
 
-/// <summary>The address of a Redis as other clients write it, <c>redis://user:password@host:6379/0</c>, in the form of this one.</summary>
+/// <summary>
+/// Converts a Redis URL such as <c>redis://user:password@host:6379/0</c> to a StackExchange.Redis configuration string.
+/// </summary>
 internal static class RedisUrl
 {
-    /// <summary>Whether it is an address of this kind, or meant as one. This client would take all of it for the name of a host, and print it.</summary>
+    /// <summary>
+    /// Returns whether the text looks like a URL, valid or not. StackExchange.Redis would treat the whole URL as a host
+    /// name and print it, including the password.
+    /// </summary>
     public static bool Is(string text) => text.Split(',')[0].Contains("://", StringComparison.Ordinal);
 
-    /// <summary>Null when it cannot be read.</summary>
+    /// <summary>Returns the configuration string, or null if the URL is invalid.</summary>
     public static string? Parse(string text)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("redis" or "rediss") || url.Host.Length == 0 || url.Query.Length > 0)
@@ -28,7 +33,7 @@ internal static class RedisUrl
             words.Add($"defaultDatabase={number.ToString(CultureInfo.InvariantCulture)}");
         }
 
-        // Words are parted by commas, and none can be written in one.
+        // Options are separated by commas, and the format cannot escape a comma within a value.
         return words.Exists(w => w.Contains(',', StringComparison.Ordinal)) ? null : string.Join(',', words);
     }
 }

@@ -7,11 +7,16 @@ using StackExchange.Redis;
 
 namespace AspireElection.ServiceDefaults.Stores;
 
-/// <summary>Where the election lives: as told, else where an address points to, else in files.</summary>
-/// <param name="kind"><c>redis</c>, <c>postgres</c>, <c>etcd</c>, <c>kubernetes</c>, <c>file</c>, <c>quorum</c> or <c>memory</c>.</param>
-/// <param name="folder">Of the file store, whichever was chosen.</param>
-/// <param name="addresses">Of all servers of which the process was told.</param>
-/// <param name="cluster">Of the Kubernetes store; null with another.</param>
+/// <summary>
+/// The selected store: the one set explicitly, otherwise the one that has a connection string, otherwise the file
+/// store.
+/// </summary>
+/// <param name="kind">
+/// <c>redis</c>, <c>postgres</c>, <c>etcd</c>, <c>kubernetes</c>, <c>file</c>, <c>quorum</c> or <c>memory</c>.
+/// </param>
+/// <param name="folder">The folder of the file store. It is set even if another store is selected.</param>
+/// <param name="addresses">The connection strings of all configured servers.</param>
+/// <param name="cluster">The options of the Kubernetes store, or null if another store is selected.</param>
 internal sealed class StoreChoice(string kind, string folder, ConnectionStrings addresses, KubernetesOptions? cluster)
 {
     public string Kind => kind;
@@ -22,7 +27,7 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
 
     public KubernetesOptions? Cluster => cluster;
 
-    /// <summary>Kind and place for people, without credentials: <c>redis at 127.0.0.1:6379</c>.</summary>
+    /// <summary>The store and its location for display, without credentials: <c>redis at 127.0.0.1:6379</c>.</summary>
     public string Place => kind switch
     {
         "redis" => $"redis at {string.Join(", ", ConfigurationOptions.Parse(addresses.Redis!).EndPoints.Select(Name))}",
@@ -33,9 +38,11 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         _ => kind,
     };
 
-    /// <param name="given">What the process was told.</param>
-    /// <param name="known">The stores of this version that the process can use.</param>
-    /// <param name="problems">Is given one line for each wrong setting; the choice then is of no use.</param>
+    /// <param name="given">The raw settings.</param>
+    /// <param name="known">The stores that this application supports.</param>
+    /// <param name="problems">
+    /// Receives one line for each invalid setting, in which case the result must not be used.
+    /// </param>
     public static StoreChoice Read(GivenValues given, IReadOnlyList<string> known, List<string> problems)
     {
         var addresses = ConnectionStrings.Read(given, problems);
@@ -48,13 +55,13 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         if (given[SharedSettings.Store] is { } told)
         {
             if (!known.Contains(told.Text))
-                problems.Add($"{told.Source} is '{told.Text}'; allowed in this version: {string.Join(", ", known)}");
+                problems.Add($"{told.Source} is '{told.Text}'; allowed: {string.Join(", ", known)}");
             else if (told.Text is "redis" && addresses.RedisFrom is null)
-                problems.Add($"{told.Source} is 'redis' without its address; allowed: with ConnectionStrings__redis, such as localhost:6379");
+                problems.Add($"{told.Source} is 'redis' but there is no connection string; set ConnectionStrings__redis, for example to localhost:6379");
             else if (told.Text is "postgres" && addresses.PostgresFrom is null)
-                problems.Add($"{told.Source} is 'postgres' without its address; allowed: with DATABASE_URL or ConnectionStrings__postgres");
+                problems.Add($"{told.Source} is 'postgres' but there is no connection string; set DATABASE_URL or ConnectionStrings__postgres");
             else if (told.Text is "etcd" && addresses.EtcdFrom is null)
-                problems.Add($"{told.Source} is 'etcd' without its address; allowed: with ConnectionStrings__etcd, such as http://localhost:2379");
+                problems.Add($"{told.Source} is 'etcd' but there is no connection string; set ConnectionStrings__etcd, for example to http://localhost:2379");
             return told.Text;
         }
 
@@ -65,7 +72,7 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         var present = servers.Where(a => a.From is not null).ToList();
         if (present.Count > 1)
         {
-            problems.Add($"{SharedSettings.Store.Flag} is not given, and there are {string.Join(" and ", present.Select(a => a.From!.Source))}; " +
+            problems.Add($"{SharedSettings.Store.Flag} is required because {string.Join(" and ", present.Select(a => a.From!.Source))} are set; " +
                 $"allowed: one of {string.Join(", ", known)}");
         }
 
@@ -91,7 +98,7 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         if (given[SharedSettings.LockDirectory] is not { } folder)
             return FileStore.DefaultFolder;
         if (File.Exists(folder.Text))
-            problems.Add($"{folder.Source} is '{folder.Text}'; allowed: a folder, and this is a file");
+            problems.Add($"{folder.Source} is '{folder.Text}', which is a file; allowed: a folder");
         return Path.GetFullPath(folder.Text);
     }
 

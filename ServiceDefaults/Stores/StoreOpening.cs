@@ -10,7 +10,10 @@ using StackExchange.Redis;
 
 namespace AspireElection.ServiceDefaults.Stores;
 
-/// <summary>Opens the store that was chosen. A server that is away fails and delays no opening, but each call until it is there.</summary>
+/// <summary>
+/// Creates the selected store. An unavailable server neither fails nor delays creation; store calls fail until it is
+/// available.
+/// </summary>
 internal static class StoreOpening
 {
     /// <summary>With a client of its own.</summary>

@@ -2,10 +2,12 @@ using AspireElection.Stores.Quorum;
 
 namespace AspireElection.ServiceDefaults.Stores;
 
-/// <summary>The elections of a quorum as somebody sees them who is no peer: what would change them is refused.</summary>
+/// <summary>
+/// A read-only view of a quorum's elections for a process that is not a peer. Write operations throw.
+/// </summary>
 internal sealed class WatchedQuorum(QuorumClient client) : IElectionStore
 {
-    private const string Refused = "Only a peer of the quorum takes part in its elections.";
+    private const string Refused = "This store is read-only. Only a quorum peer can participate in elections.";
 
     public string Kind => "quorum";
 

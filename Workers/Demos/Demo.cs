@@ -4,12 +4,14 @@ using AspireElection.Workers.Output;
 
 namespace AspireElection.Workers.Demos;
 
-/// <summary>What a worker shows when it is told <c>demo</c> instead of settings.</summary>
+/// <summary>The <c>demo</c> command of the worker.</summary>
 internal static class Demo
 {
     public const string Verb = "demo";
 
-    /// <summary>Runs a demo to its end, or to the first signal: 0 unless something did not happen that it shows.</summary>
+    /// <summary>
+    /// Runs a demo until it completes or a signal arrives. Returns 0 unless an expected event did not occur.
+    /// </summary>
     public static async Task<int> RunAsync(string[] arguments)
     {
         Func<DemoScreen, CancellationToken, Task<int>>? demo = arguments switch
@@ -19,7 +21,7 @@ internal static class Demo
             _ => null,
         };
         if (demo is null)
-            return Help(arguments is ["--help" or "-h"] ? null : $"{string.Join(' ', arguments)} is no demo; there are:");
+            return Help(arguments is ["--help" or "-h"] ? null : $"Unknown demo '{string.Join(' ', arguments)}'. Available demos:");
         await using var output = Console.OpenStandardOutput();
         using var lines = new LineWriter(output);
         using var stopping = new CancellationTokenSource();
@@ -47,7 +49,7 @@ internal static class Demo
     private static PosixSignalRegistration StopOn(PosixSignal signal, CancellationTokenSource stopping) =>
         PosixSignalRegistration.Create(signal, context =>
         {
-            // The demo ends what it has started; being ended here would leave that behind.
+            // Suppress the default termination, so that the demo can stop its workers and clean up.
             context.Cancel = true;
             stopping.Cancel();
         });

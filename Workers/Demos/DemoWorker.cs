@@ -6,7 +6,7 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers.Demos;
 
-/// <summary>A worker of the file demo: this very program, started once more as a process of its own.</summary>
+/// <summary>A worker of the file demo: another instance of this application, running as a child process.</summary>
 internal sealed class DemoWorker : IDisposable
 {
     private const int Terminate = 15;
@@ -35,16 +35,19 @@ internal sealed class DemoWorker : IDisposable
 
     public int ProcessId => _process.Id;
 
-    /// <summary>When it became leader, by its own event line.</summary>
+    /// <summary>Completes with the timestamp of the worker's BECAME LEADER event line.</summary>
     public Task<DateTimeOffset> Led => _led.Task;
 
-    /// <summary>When its leadership ended, by its own event line.</summary>
+    /// <summary>Completes with the timestamp of the worker's LOST LEADERSHIP event line.</summary>
     public Task<DateTimeOffset> Lost => _lost.Task;
 
-    /// <summary>Ends when it leads, or knows who does.</summary>
+    /// <summary>Completes when the worker has become the leader or has observed one.</summary>
     public Task Knows => _knows.Task;
 
-    /// <summary>Starts worker <paramref name="number"/> (from 1) over files in <paramref name="folder"/>.</summary>
+    /// <summary>
+    /// Starts the worker with the 1-based index <paramref name="number"/>, using a file store in
+    /// <paramref name="folder"/>.
+    /// </summary>
     public static DemoWorker Start(int number, string folder, DemoScreen screen)
     {
         var self = Environment.ProcessPath!;
@@ -60,7 +63,7 @@ internal sealed class DemoWorker : IDisposable
         string[] flags = ["--store", "file", "--lock-dir", folder, "--node-id", $"n{number}", "--status-line", "true"];
         foreach (var flag in flags)
             info.ArgumentList.Add(flag);
-        // What this terminal sets for other workers would change the story.
+        // Settings inherited from the user's shell would change how the demo behaves.
         foreach (var setting in SettingsTable.All)
             info.Environment.Remove(setting.Variable);
         return new DemoWorker(number, info, screen);
@@ -77,7 +80,9 @@ internal sealed class DemoWorker : IDisposable
             _ = Kill(_process.Id, Terminate);
     }
 
-    /// <summary>Its exit code, once it has ended and all of its lines are shown.</summary>
+    /// <summary>
+    /// Waits until the worker has exited and all of its output is printed, and returns its exit code.
+    /// </summary>
     public async Task<int> EndAsync(CancellationToken cancellationToken)
     {
         await _process.WaitForExitAsync(cancellationToken);
@@ -90,14 +95,17 @@ internal sealed class DemoWorker : IDisposable
         if (!_process.HasExited)
         {
             _process.Kill();
-            // Its folder is removed next, and it may still be writing there.
+            // The folder is deleted next, so the worker must no longer be writing to it.
             _process.WaitForExit(s_longestKill);
         }
 
         _process.Dispose();
     }
 
-    /// <summary>On Windows, reading a child's pipe blocks a thread. The six pipes of the demo would starve the thread pool.</summary>
+    /// <summary>
+    /// Relays a pipe on a dedicated thread. On Windows, reading a child's pipe blocks a thread, and the demo's six
+    /// pipes would starve the thread pool.
+    /// </summary>
     private Task ShowAsync(StreamReader lines) =>
         Task.Factory.StartNew(() => Show(lines), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

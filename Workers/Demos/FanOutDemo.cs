@@ -4,7 +4,10 @@ using AspireElection.Stores.InProcess;
 
 namespace AspireElection.Workers.Demos;
 
-/// <summary>Five nodes of one process: the leader's heartbeats, their acknowledgements, a leader that stops, one that falls silent.</summary>
+/// <summary>
+/// A demo with five nodes in one process. It shows heartbeats and acknowledgements, a leader that stops, and a leader
+/// that becomes unresponsive.
+/// </summary>
 internal static class FanOutDemo
 {
     private const string Election = "fanout-demo";
@@ -14,12 +17,12 @@ internal static class FanOutDemo
     private static readonly TimeSpan Scene = TimeSpan.FromSeconds(2.2);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
 
-    // Long enough for followers on a busy machine to have acknowledged.
+    // This gives followers on a busy machine enough time to acknowledge a heartbeat.
     private static readonly TimeSpan Echo = TimeSpan.FromMilliseconds(50);
 
     public static async Task<int> RunAsync(DemoScreen screen, TimeProvider clock, CancellationToken stopping)
     {
-        // One fan-out and one store for all nodes. Four announcements wait for each listener.
+        // All nodes share one fan-out and one store. Each listener buffers up to four announcements.
         var announcements = new Announcements(Election, capacity: 4);
         await using var store = new InProcessStore(clock);
         var nodes = Enumerable.Range(1, Nodes).Select(n => Node(n, store, announcements, screen, clock)).ToList();
@@ -28,7 +31,7 @@ internal static class FanOutDemo
         var telling = TellAsync(listener, nodes, screen, clock);
         try
         {
-            screen.Say("Five nodes of one process compete for one seat. Lease 2 s, a heartbeat each 0.5 s.");
+            screen.Say("Five nodes in one process compete for leadership. Lease duration: 2 s. Heartbeat interval: 0.5 s.");
             await Task.WhenAll(nodes.Select(n => n.Candidate.StartAsync()));
             var first = await UntilLedAsync(nodes, null, clock, stopping);
             await Task.Delay(Scene, clock, stopping);
@@ -37,19 +40,20 @@ internal static class FanOutDemo
             var began = clock.GetTimestamp();
             await first.Candidate.StopAsync(CancellationToken.None);
             var second = await UntilLedAsync(nodes, first, clock, stopping);
-            screen.Say($"{second.Candidate.Id.NodeId} has taken over after {Milliseconds(clock.GetElapsedTime(began))}.");
+            screen.Say($"{second.Candidate.Id.NodeId} took over after {Milliseconds(clock.GetElapsedTime(began))}.");
             await Task.Delay(Scene, clock, stopping);
 
-            screen.Say($"The leader {second.Candidate.Id.NodeId} falls silent: its renewals fail, and its heartbeats stop.");
-            // Cut off, not only paused: it would give its seat back when its trust ends, and nobody would miss a heartbeat for long.
+            screen.Say($"The leader {second.Candidate.Id.NodeId} becomes unresponsive: its renewals fail, and its heartbeats stop.");
+            // A paused leader would release its lease when its trust window ends, before the followers had missed
+            // heartbeats for long. A cut prevents the release.
             second.Drill.Cut(Lease * 3);
             began = clock.GetTimestamp();
             await UntilAsync(() => nodes.Exists(n => n != second && n.Candidate.Role == Role.Candidate), clock, stopping);
-            screen.Say($"Its followers miss them after {Milliseconds(clock.GetElapsedTime(began))}, and stand ready for a new election.");
+            screen.Say($"The followers notice the missing heartbeats after {Milliseconds(clock.GetElapsedTime(began))} and are ready for a new election.");
             var third = await UntilLedAsync(nodes, second, clock, stopping);
-            screen.Say($"{third.Candidate.Id.NodeId} has taken over after {Milliseconds(clock.GetElapsedTime(began))}, when the lease was over.");
+            screen.Say($"{third.Candidate.Id.NodeId} took over after {Milliseconds(clock.GetElapsedTime(began))}, when the lease expired.");
             await Task.Delay(Scene / 2, clock, stopping);
-            screen.Say($"A listener that read nothing has lost {sleeper.Lost} announcements. Nobody waited for it.");
+            screen.Say($"A listener that never read lost {sleeper.Lost} announcements and never blocked the leader.");
             return 0;
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -58,13 +62,13 @@ internal static class FanOutDemo
         }
         catch (TimeoutException)
         {
-            screen.Say($"Nobody took over within {Limit.TotalSeconds:0} s.");
+            screen.Say($"No node took over within {Limit.TotalSeconds:0} s.");
             return OrderlyExit.NotStarted;
         }
         finally
         {
-            screen.Say("All nodes stop.");
-            // Followers first: nobody shall be elected to stop at once.
+            screen.Say("Stopping all nodes.");
+            // Stop the followers first, so that none is elected just before it stops.
             foreach (var node in nodes.OrderBy(n => n.Candidate.IsLeader))
             {
                 await node.Candidate.StopAsync(CancellationToken.None);
@@ -86,12 +90,14 @@ internal static class FanOutDemo
             Announcements = announcements,
         };
         options.Callbacks.BecameFollower = leader => screen.Line(number, $"👥 follows {leader.NodeId}");
-        options.Callbacks.LostLeadership = (_, reason) => screen.Line(number, $"⚠️ leads no more: {reason}");
+        options.Callbacks.LostLeadership = (_, reason) => screen.Line(number, $"⚠️ lost leadership: {reason}");
         var drill = new Drill(clock);
         return new DemoNode(number, new Candidate(Election, new DrilledStore(store, drill), options), drill);
     }
 
-    /// <summary>Shows what the leaders announce, and who has heard it.</summary>
+    /// <summary>
+    /// Prints the leaders' announcements and the number of followers that acknowledged each heartbeat.
+    /// </summary>
     private static async Task TellAsync(Listener listener, List<DemoNode> nodes, DemoScreen screen, TimeProvider clock)
     {
         await foreach (var announcement in listener.ReadAsync())
@@ -100,7 +106,7 @@ internal static class FanOutDemo
             switch (announcement)
             {
                 case Announcement.Leads:
-                    screen.Line(number, $"🎉 leads, term={announcement.Leader.Term}");
+                    screen.Line(number, $"🎉 became leader, term={announcement.Leader.Term}");
                     break;
                 case Announcement.Heartbeat heartbeat:
                     var followers = Followers(nodes).Count();

@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace AspireElection.Workers.Demos;
 
-/// <summary>Three worker processes over one folder, side by side in one terminal: the leader is stopped, and another takes over.</summary>
+/// <summary>
+/// A demo with three worker processes that share a folder. It stops the leader, and another worker takes over.
+/// </summary>
 internal static class FileDemo
 {
     private const int Workers = 3;
@@ -10,7 +12,7 @@ internal static class FileDemo
     private static readonly TimeSpan Scene = TimeSpan.FromSeconds(3.2);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
-    // More than a worker takes to resign, to leave and to end.
+    // This is longer than a worker needs to resign, deregister and exit.
     private static readonly TimeSpan LongestEnd = TimeSpan.FromSeconds(10);
 
     public static async Task<int> RunAsync(DemoScreen screen, CancellationToken stopping)
@@ -24,7 +26,7 @@ internal static class FileDemo
             for (var number = 1; number <= Workers; number++)
                 workers.Add(DemoWorker.Start(number, folder.FullName, screen));
             await Task.WhenAll(workers.Select(w => w.Knows)).WaitAsync(Limit, stopping);
-            // Others may have told of it before it tells of itself.
+            // Other workers may report the new leader before it prints its own event line.
             var leader = await (await Task.WhenAny(workers.Select(NextAsync)).WaitAsync(Limit, stopping));
             await Task.Delay(Scene, stopping);
 
@@ -33,7 +35,7 @@ internal static class FileDemo
             leader.Stop();
             var next = await (await Task.WhenAny(workers.Where(w => w != leader).Select(NextAsync)).WaitAsync(Limit, stopping));
             var (led, lost) = (await next.Led, await leader.Lost.WaitAsync(Limit, stopping));
-            screen.Say($"{next.Id} has taken over {Milliseconds(led - stopped)} after the signal, {Milliseconds(led - lost)} after {leader.Id} had resigned.");
+            screen.Say($"{next.Id} took over {Milliseconds(led - stopped)} after the signal, {Milliseconds(led - lost)} after {leader.Id} resigned.");
             await Task.Delay(Scene, stopping);
             done = true;
         }
@@ -43,17 +45,18 @@ internal static class FileDemo
         }
         catch (TimeoutException)
         {
-            screen.Say($"Nobody took over within {Limit.TotalSeconds:0} s.");
+            screen.Say($"No worker took over within {Limit.TotalSeconds:0} s.");
         }
         finally
         {
             screen.Say("Stopping all workers.");
-            // A worker that was interrupted with the demo before it listened to signals has no exit code of its own.
+            // A worker that was interrupted together with the demo, before it registered its signal handlers, exits
+            // with the signal's code. That is not a failure.
             done &= await EndAsync(workers, screen) || stopping.IsCancellationRequested;
             done &= TryDelete(folder, screen);
         }
 
-        screen.Say(done ? "All have ended in order, and their folder is removed." : "Not all went as it should: see above.");
+        screen.Say(done ? "All workers exited cleanly, and their folder was deleted." : "The demo failed; see the output above.");
         return done ? 0 : OrderlyExit.NotStarted;
     }
 
@@ -78,7 +81,10 @@ internal static class FileDemo
         return worker;
     }
 
-    /// <summary>The leader last: nobody shall be elected to stop at once. True when all ended with exit code 0.</summary>
+    /// <summary>
+    /// Stops all workers, the leader last, so that none is elected just before it stops. Returns true if all exited
+    /// with code 0.
+    /// </summary>
     private static async Task<bool> EndAsync(List<DemoWorker> workers, DemoScreen screen)
     {
         using var limit = new CancellationTokenSource(LongestEnd);
@@ -91,12 +97,12 @@ internal static class FileDemo
                 var code = await worker.EndAsync(limit.Token);
                 inOrder &= code == 0;
                 if (code != 0)
-                    screen.Say($"{worker.Id} ended with exit code {code}.");
+                    screen.Say($"{worker.Id} exited with code {code}.");
             }
             catch (OperationCanceledException)
             {
                 inOrder = false;
-                screen.Say($"{worker.Id} did not end within {LongestEnd.TotalSeconds:0} s and is killed.");
+                screen.Say($"{worker.Id} did not exit within {LongestEnd.TotalSeconds:0} s; killing it.");
             }
             finally
             {

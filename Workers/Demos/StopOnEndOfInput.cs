@@ -6,7 +6,7 @@ namespace AspireElection.Workers.Demos;
 /// </summary>
 internal sealed class StopOnEndOfInput(IHostApplicationLifetime lifetime) : IHostedService
 {
-    /// <summary>The environment variable by which the demo enables this service in a worker.</summary>
+    /// <summary>The environment variable that the demo sets to enable this service in a worker.</summary>
     public const string Variable = "DEMO_STOP_ON_END_OF_INPUT";
 
     public Task StartAsync(CancellationToken cancellationToken)

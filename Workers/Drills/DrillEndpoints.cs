@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace AspireElection.Workers.Drills;
 
-/// <summary>What an operator may do to a node. Without a configured token there is nothing of it.</summary>
+/// <summary>The admin endpoints for failover tests. They are mapped only if an admin token is configured.</summary>
 internal static class DrillEndpoints
 {
     private const string Scheme = "Bearer ";

@@ -4,7 +4,7 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Workers.Http;
 
-/// <summary>One election as <c>GET /election</c> tells it.</summary>
+/// <summary>An election in the response to <c>GET /election</c>.</summary>
 internal sealed record ElectionAnswer(
     string Election,
     string Store,
@@ -21,7 +21,7 @@ internal sealed record ElectionAnswer(
     string? Version,
     double? StoreRoundTripMs)
 {
-    /// <summary>The program's, without the commit.</summary>
+    /// <summary>The application's version, without the commit hash.</summary>
     private static readonly string? s_version =
         typeof(ElectionAnswer).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0];
 
@@ -57,7 +57,7 @@ internal sealed record MemberAnswer(
     DateTimeOffset Joined,
     DateTimeOffset LastHeartbeat);
 
-/// <summary>One job as <c>GET /jobs</c> tells it.</summary>
+/// <summary>A job in the response to <c>GET /jobs</c>.</summary>
 internal sealed record JobAnswer(
     string Job,
     string Schedule,
@@ -76,7 +76,9 @@ internal sealed record JobAnswer(
         state.NextRun, state.LastDurationMs, state.LastRuns);
 }
 
-/// <summary>Made when this is built: found out by reflection, the first answer of a process would take longer than one may.</summary>
+/// <summary>
+/// Source-generated serialization. With reflection, a process's first response would exceed its latency target.
+/// </summary>
 [JsonSerializable(typeof(ElectionAnswer[]))]
 [JsonSerializable(typeof(JobAnswer[]))]
 internal sealed partial class AnswersJson : JsonSerializerContext;

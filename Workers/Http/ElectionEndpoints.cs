@@ -5,7 +5,9 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace AspireElection.Workers.Http;
 
-/// <summary>What a worker tells over HTTP. All but <c>/jobs</c> is answered from memory and never waits for the store.</summary>
+/// <summary>
+/// The worker's status endpoints. All except <c>/jobs</c> respond from memory and never wait for the store.
+/// </summary>
 internal static class ElectionEndpoints
 {
     private static readonly TimeSpan JobsLimit = TimeSpan.FromSeconds(2);
@@ -20,7 +22,9 @@ internal static class ElectionEndpoints
         app.MapGet("/jobs", JobsAsync);
     }
 
-    /// <summary>The same on every node: what the cluster has written down, and the jobs of which nothing is written yet.</summary>
+    /// <summary>
+    /// Returns the persisted state of each job, or an initial state if it has none. Every node returns the same result.
+    /// </summary>
     private static async Task<Results<Ok<JobAnswer[]>, ContentHttpResult>> JobsAsync(
         WorkerSettings settings, Elections elections, IServiceProvider services, CancellationToken cancellationToken)
     {
@@ -29,7 +33,7 @@ internal static class ElectionEndpoints
         limit.CancelAfter(JobsLimit);
         try
         {
-            // The outer bound is for a store that does not obey its token.
+            // WaitAsync enforces the timeout even if the store ignores its cancellation token.
             var written = (await JobState.ReadAllAsync(candidate.Store, candidate.Election, limit.Token).WaitAsync(limit.Token))
                 .ToDictionary(s => s.Job);
             var jobs = services.GetKeyedServices<ILeaderJob>(settings.LockName)
@@ -40,12 +44,12 @@ internal static class ElectionEndpoints
         {
             var reason = exception switch
             {
-                OperationCanceledException => $"no answer within {JobsLimit.TotalSeconds:0} s",
+                OperationCanceledException => $"no response within {JobsLimit.TotalSeconds:0} s",
                 StoreUnavailableException => exception.Message,
                 _ => exception.GetType().Name,
             };
             return TypedResults.Text(
-                $"The store {candidate.Store.Kind} cannot be read: {reason}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
+                $"The {candidate.Store.Kind} store cannot be read: {reason}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
         }
     }
 }

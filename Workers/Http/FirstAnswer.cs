@@ -6,15 +6,15 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 namespace AspireElection.Workers.Http;
 
 /// <summary>
-/// Asks this very worker what others will ask it, before it says where it listens. What runs for the first time is compiled
-/// first: 120 to 240 ms, where an answer from memory is to take 100 at most.
+/// Warms up the HTTP endpoints by calling them before the worker prints its address. JIT compilation makes the first
+/// request take 120 to 240 ms, but a response from memory must take at most 100 ms.
 /// </summary>
 internal sealed class FirstAnswer(IServer server)
 {
-    /// <summary>Without it the first answer is slower, nothing else: nobody waits longer for it.</summary>
+    /// <summary>The warm-up only speeds up the first response, so it must not delay startup for long.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
 
-    // Not by the client of .NET, which would have to be compiled as well.
+    // Raw requests avoid HttpClient, which would need JIT compilation as well.
     private static readonly byte[] s_questions =
         "GET / HTTP/1.1\r\nHost: localhost\r\n\r\nGET /election HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"u8.ToArray();
 
@@ -35,7 +35,7 @@ internal sealed class FirstAnswer(IServer server)
         }
         catch (Exception)
         {
-            // Whoever asks next finds out what is wrong, if anything is.
+            // The warm-up is best effort. A real fault will surface on the next request.
         }
     }
 

@@ -1,6 +1,6 @@
 namespace AspireElection.Workers.Http;
 
-/// <summary>Who leads, in a sentence.</summary>
+/// <summary>Formats the sentence that <c>GET /</c> returns about the current leader.</summary>
 internal static class LeaderText
 {
     public static string Of(ElectionSnapshot seen) => seen switch

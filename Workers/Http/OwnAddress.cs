@@ -4,11 +4,11 @@ using Microsoft.AspNetCore.Hosting.Server;
 
 namespace AspireElection.Workers.Http;
 
-/// <summary>Where others reach this very node: known once it listens.</summary>
+/// <summary>The address at which other nodes reach this node. It is known once the server is listening.</summary>
 internal sealed class OwnAddress(IServer server, WorkerSettings settings)
 {
     private string? _url;
 
-    /// <summary>An absolute URL; null while the node does not listen.</summary>
+    /// <summary>An absolute URL, or null while the server is not listening.</summary>
     public string? Url => _url ??= ServerAddress.Of(server, settings.Address?.Host, settings.Address?.Port);
 }

@@ -2,10 +2,13 @@ using AspireElection.Stores.Quorum;
 
 namespace AspireElection.Workers.Http;
 
-/// <summary>Where other peers of the quorum store reach this one.</summary>
+/// <summary>The WebSocket endpoint that other quorum peers connect to.</summary>
 internal static class QuorumEndpoint
 {
-    /// <summary>Long, because probing wakes the process. This end only clears dead connections away; the peer that dialled notices them and dials again.</summary>
+    /// <summary>
+    /// The interval is long because each ping wakes the process. The accepting side only cleans up dead connections;
+    /// the connecting peer detects them and reconnects.
+    /// </summary>
     private static readonly TimeSpan Probe = TimeSpan.FromSeconds(20);
 
     public static void MapQuorum(this WebApplication app)
@@ -18,7 +21,7 @@ internal static class QuorumEndpoint
             if (!context.WebSockets.IsWebSocketRequest)
             {
                 context.Response.StatusCode = StatusCodes.Status426UpgradeRequired;
-                await context.Response.WriteAsync("peers open a WebSocket here\n");
+                await context.Response.WriteAsync("this endpoint accepts only WebSocket connections from quorum peers\n");
                 return;
             }
 

@@ -5,13 +5,16 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers.Jobs;
 
-/// <summary>Tells operators that nobody led for longer than a lease; once for each such gap, by the leader that ended it.</summary>
+/// <summary>
+/// Raises an alert if the election had no leader for longer than one lease duration. The leader that ends the gap
+/// reports it once.
+/// </summary>
 internal sealed partial class Alerts(WorkerSettings settings, ILogger<Alerts> logger) : ILeaderJob
 {
     private static readonly Meter Meter = new(ElectionTelemetry.Name);
 
     private static readonly Counter<long> Leaderless = Meter.CreateCounter<long>(
-        "election.alerts", "{alert}", "Times that an election was leaderless for longer than its lease");
+        "election.alerts", "{alert}", "The number of times an election had no leader for longer than its lease duration");
 
     private long _lookedAt;
 
@@ -32,6 +35,6 @@ internal sealed partial class Alerts(WorkerSettings settings, ILogger<Alerts> lo
         return Task.FromResult(JobOutcome.Done);
     }
 
-    [LoggerMessage(101, LogLevel.Warning, "Election '{Election}' was without a leader for {Seconds:0.0} s before term {Term}")]
+    [LoggerMessage(101, LogLevel.Warning, "Election '{Election}': there was no leader for {Seconds:0.0} s before term {Term}")]
     private static partial void LogLeaderless(ILogger logger, string election, double seconds, long term);
 }

@@ -7,8 +7,8 @@ using StackExchange.Redis;
 namespace AspireElection.Workers.Jobs;
 
 /// <summary>
-/// Keeps the products of the database in Redis. The writes carry the fencing token: a paused leader that wakes up late
-/// cannot put old products over newer ones.
+/// Caches the products from PostgreSQL in Redis. Writes carry the fencing token, so a former leader that resumes after
+/// a pause cannot overwrite newer data.
 /// </summary>
 internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
 {
@@ -16,7 +16,7 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
-    // Longer than a leader change takes, so that readers find a warm cache meanwhile.
+    // The entries outlive a leader change, so that the cache stays warm during a failover.
     private static readonly TimeSpan Kept = TimeSpan.FromMinutes(5);
 
     public string Name => "cache-warming";
@@ -25,13 +25,13 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
-        // One text, whichever server is absent: the states of jobs are read by programs.
+        // The reason is the same whichever server is missing, because clients parse job states.
         if (services.GetService<NpgsqlDataSource>() is not { } database || !HasRedis())
             return JobOutcome.Skipped("no database");
         var products = await ReadAsync(database, context.Term, stopping);
         if (products.Count == 0)
             return JobOutcome.Done;
-        // Making the client waits for its server, which must not hold up a resign.
+        // Creating the client blocks until it has connected, which must not delay resigning.
         var redis = await Task.Run(services.GetRequiredService<IConnectionMultiplexer>, stopping).WaitAsync(stopping);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(Period);
@@ -39,7 +39,9 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
         return JobOutcome.Done;
     }
 
-    /// <summary>The braces are Redis Cluster's: all keys of one script must live on one server, beside the fence.</summary>
+    /// <summary>
+    /// The braces are a Redis Cluster hash tag: all keys of a script must be in the same slot as the fencing key.
+    /// </summary>
     public static string KeyOf(string election, long product) => $"election:{{{election}}}:product:{product}";
 
     private bool HasRedis() => services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IConnectionMultiplexer));

@@ -3,7 +3,7 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers.Jobs;
 
-/// <summary>Takes nodes off the list that have been silent for too long: those that were killed could not leave.</summary>
+/// <summary>Removes members whose heartbeats have stopped, because a killed node cannot deregister itself.</summary>
 internal sealed class StaleMembers(WorkerSettings settings, IServiceProvider services) : ILeaderJob
 {
     public string Name => "stale-members";

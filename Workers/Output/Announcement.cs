@@ -3,7 +3,7 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers.Output;
 
-/// <summary>Says where the worker listens and that it takes part now, before anything else happens.</summary>
+/// <summary>Prints the worker's address, election and start line before any election event.</summary>
 internal sealed class Announcement(
     WorkerSettings settings, OwnAddress address, FirstAnswer first, EventText text, LineWriter lines, TimeProvider clock) : IHostedLifecycleService
 {

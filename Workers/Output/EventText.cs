@@ -3,9 +3,11 @@ using AspireElection.Telemetry;
 
 namespace AspireElection.Workers.Output;
 
-/// <summary>The lines that people and drills read on standard output; their form is a promise.</summary>
-/// <param name="nodeId">Who speaks.</param>
-/// <param name="colours">Whether somebody sees colours.</param>
+/// <summary>
+/// Formats the lines on standard output. Scripts and tests parse them, so their format must not change.
+/// </summary>
+/// <param name="nodeId">The ID of this node.</param>
+/// <param name="colours">Whether to use ANSI colors.</param>
 internal sealed class EventText(string nodeId, bool colours)
 {
     private const string Green = "32";

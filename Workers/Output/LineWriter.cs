@@ -4,8 +4,8 @@ using System.Text;
 namespace AspireElection.Workers.Output;
 
 /// <summary>
-/// Writes lines at once, from a thread of its own: a terminal that is stopped, or a pipe that nobody reads, must hold
-/// up neither the election nor HTTP. What does not fit into the queue meanwhile is lost.
+/// Writes lines immediately on a dedicated thread, so that a suspended terminal or a full pipe cannot block the
+/// election or HTTP requests. Lines are dropped while the queue is full.
 /// </summary>
 internal sealed class LineWriter : IDisposable
 {
@@ -26,12 +26,12 @@ internal sealed class LineWriter : IDisposable
 
     public void Write(string line)
     {
-        // A line after the end is one that comes too late to be read.
+        // Lines that are written after disposal are dropped.
         if (!_lines.IsAddingCompleted)
             _lines.TryAdd(line);
     }
 
-    /// <summary>Writes what is left, within a bound.</summary>
+    /// <summary>Flushes the queued lines, waiting for a limited time.</summary>
     public void Dispose()
     {
         _lines.CompleteAdding();
@@ -52,7 +52,7 @@ internal sealed class LineWriter : IDisposable
             }
             catch (Exception exception) when (exception is IOException or ObjectDisposedException or UnauthorizedAccessException)
             {
-                // The reader is gone and does not come back, or the process ends; the election goes on without one.
+                // The reader has closed the pipe, or the process is exiting. The election continues without output.
                 readable = false;
             }
         }

@@ -6,16 +6,20 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace AspireElection.Workers.Output;
 
-/// <summary>Standard output belongs to the event lines; logs go to standard error and to telemetry.</summary>
+/// <summary>
+/// Configures the worker's output. Standard output is reserved for event lines; logs go to standard error and
+/// telemetry.
+/// </summary>
 internal static class OutputExtensions
 {
     public static void AddOutput(this WebApplicationBuilder builder, WorkerSettings settings, LineWriter lines)
     {
         builder.WebHost.Listen(settings.Urls);
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-        // A stopped terminal must hold up nobody who logs.
+        // A suspended terminal must not block threads that log.
         builder.Services.Configure<ConsoleLoggerOptions>(console => console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
-        // Draining is bounded by the election; what remains for the rest is little, or the process would be killed.
+        // The drain limit bounds the jobs. Other services get little extra time, so that the process exits before it is
+        // killed.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = settings.Election.DrainLimit + TimeSpan.FromSeconds(0.5));
 
         builder.Services.AddSingleton(settings);

@@ -1,19 +1,19 @@
 namespace AspireElection.Workers.Output;
 
 /// <summary>
-/// Standard output and error, where whoever started the process has left them open. Where not (<c>&gt;&amp;-</c>), the runtime has
-/// given their numbers to something of its own before the first line of this program runs: a write throws, or ends up there.
+/// Handles standard output and error that the parent process has closed (<c>&gt;&amp;-</c>). The runtime reuses those
+/// file descriptors before <c>Main</c> runs, so a write would either throw or go to one of the runtime's own files.
 /// </summary>
 internal static class StandardStreams
 {
     private const int Output = 1;
     private const int Error = 2;
 
-    /// <summary>Close on exec, as Linux shows it in <c>/proc</c>, in octal.</summary>
+    /// <summary>The line in <c>/proc/self/fdinfo</c> that lists a descriptor's flags in octal.</summary>
     private const string Flags = "flags:";
     private const int CloseOnExec = 0x80000;
 
-    /// <summary>What is written to a closed one goes nowhere.</summary>
+    /// <summary>Discards console output to any standard stream that was closed.</summary>
     public static void LeaveClosed()
     {
         if (IsClosed(Output))
@@ -24,7 +24,10 @@ internal static class StandardStreams
 
     public static Stream OpenOutput() => IsClosed(Output) ? Stream.Null : Console.OpenStandardOutput();
 
-    /// <summary>What came through an exec is not closed by one: with that flag it was opened in this very process.</summary>
+    /// <summary>
+    /// An inherited descriptor cannot have the close-on-exec flag, so a descriptor that has it was opened by this
+    /// process.
+    /// </summary>
     private static bool IsClosed(int number)
     {
         try

@@ -2,7 +2,7 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers.Output;
 
-/// <summary>Prints a line a second that says whether this node leads.</summary>
+/// <summary>Prints a line every second that shows whether this node is the leader.</summary>
 internal sealed class StatusLine(WorkerSettings settings, EventText text, LineWriter lines, TimeProvider clock, IServiceProvider services)
     : BackgroundService
 {

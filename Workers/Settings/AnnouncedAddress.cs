@@ -2,18 +2,18 @@ using System.Net;
 
 namespace AspireElection.Workers.Settings;
 
-/// <summary>Where others reach a node, as somebody told it.</summary>
-/// <param name="Host">A name or an address; one of IPv6 in brackets.</param>
-/// <param name="Port">Null: the one on which the node listens.</param>
+/// <summary>The configured address at which other nodes reach this node.</summary>
+/// <param name="Host">A host name or IP address. An IPv6 address is in brackets.</param>
+/// <param name="Port">The port, or null to use the port that the node listens on.</param>
 internal readonly record struct AnnouncedAddress(string Host, int? Port)
 {
     private const string Scheme = "http://";
 
-    /// <summary>Null for what is no address to which somebody could go.</summary>
+    /// <summary>Parses an address. Returns null if it is invalid or clients cannot connect to it.</summary>
     public static AnnouncedAddress? Parse(string text)
     {
         var isUrl = text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase);
-        // As Kubernetes tells a pod its address of IPv6: without brackets.
+        // Kubernetes passes a pod's IPv6 address without brackets.
         var isBare = !text.StartsWith('[') && text.Contains(':', StringComparison.Ordinal) && IPAddress.TryParse(text, out _);
         var url = isUrl ? text : isBare ? $"{Scheme}[{text}]" : Scheme + text;
         if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || uri.PathAndQuery != "/" || uri.UserInfo.Length > 0 || uri.Fragment.Length > 0

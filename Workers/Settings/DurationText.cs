@@ -3,18 +3,20 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Workers.Settings;
 
-/// <summary>Durations as people write them: <c>500ms</c>, <c>15s</c>, <c>1m</c> or <c>hh:mm:ss</c>.</summary>
+/// <summary>Parses durations such as <c>500ms</c>, <c>15s</c>, <c>1m</c> and <c>hh:mm:ss</c>.</summary>
 internal static partial class DurationText
 {
-    /// <summary>What to tell somebody whose duration could not be read.</summary>
+    /// <summary>Describes the accepted formats, for error messages.</summary>
     public const string Allowed = "a duration up to 24 hours such as 500ms, 15s, 1m or 00:01:30";
 
-    /// <summary>As the library; a test compares them. The AppHost has this file too, and no library.</summary>
+    /// <summary>
+    /// Must equal the library's maximum duration. The AppHost compiles this file without referencing the library.
+    /// </summary>
     private static readonly TimeSpan Longest = TimeSpan.FromHours(24);
 
     public static TimeSpan? Parse(string text)
     {
-        // The end of a day as a clock tells it; the form of .NET stops a second before.
+        // The hh:mm:ss format of .NET ends at 23:59:59.
         if (text == "24:00:00")
             return Longest;
         if (TimeSpan.TryParseExact(text, @"hh\:mm\:ss", CultureInfo.InvariantCulture, out var clockForm))

@@ -2,22 +2,25 @@ using AspireElection.ServiceDefaults.Settings;
 
 namespace AspireElection.Workers.Settings;
 
-/// <summary>Which peer of the list this process is, and where it therefore listens.</summary>
+/// <summary>Determines which quorum peer this process is, and therefore where it listens.</summary>
 /// <remarks>
-/// The replicas of one Aspire project get the same settings. Each is the peer that has its name; one whose name is not in
-/// the list takes the first peer that no other process of this host has. What it takes it locks by a file in the data folder,
-/// and the system takes the lock away when the process ends, however it ends. A replica that is started again so becomes
-/// the peer that has gone, with what that peer had stored.
+/// All replicas of an Aspire project receive the same settings. A replica whose name is in the peer list is that peer.
+/// Any other replica claims the first peer that no other process on this machine has claimed. A claim is a file lock in
+/// the data directory, which the operating system releases however the process exits. A restarted replica therefore
+/// takes over the peer that exited, together with its persisted state.
 /// </remarks>
 internal static class PeerSlot
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Held open, and with it locked, until this process ends.</summary>
+    /// <summary>Keeps the lock files open, and therefore locked, until the process exits.</summary>
     private static readonly List<FileStream> Held = [];
 
-    /// <summary>The id as given; else this host's name where it is a peer; null where a free one is to be taken.</summary>
+    /// <summary>
+    /// Returns the configured node ID, or else the machine name if it is a peer. Returns null if the process must claim
+    /// a free peer.
+    /// </summary>
     public static string? Named(QuorumSettings quorum, GivenValue? given, List<string> problems)
     {
         var host = Environment.MachineName;
@@ -29,26 +32,29 @@ internal static class PeerSlot
         if (given is null || !quorum.Cluster.Ids.Contains(given.Text))
         {
             problems.Add($"{given?.Source ?? $"{SettingsTable.NodeId.Flag} (by default)"} is '{given?.Text ?? host}'; "
-                + $"allowed: one of the peers, {string.Join(", ", quorum.Cluster.Ids)}");
+                + $"allowed: one of the peer IDs {string.Join(", ", quorum.Cluster.Ids)}");
         }
 
         return given?.Text;
     }
 
-    /// <summary>This process is that peer: listens where the list says so.</summary>
+    /// <summary>Configures this process as the specified peer, listening on that peer's address.</summary>
     public static void ListenAs(WorkerSettings settings, string id, GivenValue? urls, List<string> problems)
     {
-        // Also where the name is the host's: an instance id must not become part of it.
+        // Set the ID even if it is the machine name, because the default node ID may have an instance suffix.
         settings.Election.NodeId = id;
         var own = settings.Quorum!.ListenUrl(id);
         var port = new Uri(own.Replace("*", "host", StringComparison.Ordinal)).Port;
         if (urls is null)
             settings.Urls = own;
         else if (!settings.Urls.Split(';').Any(u => u.EndsWith($":{port}", StringComparison.Ordinal)))
-            problems.Add($"{urls.Source} is '{urls.Text}'; allowed: port {port}, that of {id} in {SharedSettings.Peers.Flag}, or leave it out");
+            problems.Add($"{urls.Source} is '{urls.Text}'; omit it or use port {port}, which {SharedSettings.Peers.Flag} assigns to {id}");
     }
 
-    /// <summary>Takes the peer of this name, else the first free one of this host; the lines say why there is none.</summary>
+    /// <summary>
+    /// Claims the peer that has this node's ID, or else the first free peer on this machine. Adds an error to
+    /// <paramref name="problems"/> if none can be claimed.
+    /// </summary>
     public static void Claim(WorkerSettings settings, List<string> problems)
     {
         var quorum = settings.Quorum!;
@@ -58,7 +64,7 @@ internal static class PeerSlot
         try
         {
             Directory.CreateDirectory(quorum.DataDirectory);
-            // The process whose place this one takes may still be ending.
+            // Retry, because the process that this one replaces may still be exiting.
             for (var waited = TimeSpan.Zero; waited < LongestWait; waited += Pause, Thread.Sleep(Pause))
             {
                 if (here.Find(peer => TryLock(Path.Combine(quorum.DataDirectory, $"slot-{peer}"))) is not { } id)
@@ -69,16 +75,18 @@ internal static class PeerSlot
                 return;
             }
 
-            problems.Add($"{SharedSettings.Peers.Flag}: taken on this host already: {string.Join(", ", here)}; allowed: one process for each peer");
+            problems.Add($"{SharedSettings.Peers.Flag}: already in use on this machine: {string.Join(", ", here)}; run only one process per peer");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             problems.Add($"{SettingsTable.DataDirectory.Flag} is '{quorum.DataDirectory}': {failure.Message.ReplaceLineEndings(" ")}; "
-                + "allowed: a folder that this user may create and write");
+                + "allowed: a folder that this user can create and write to");
         }
     }
 
-    /// <summary>A process that was told which peer it is: none without a name may take it to be free.</summary>
+    /// <summary>
+    /// Locks the slot of an explicitly configured peer, so that a process without a node ID cannot claim it.
+    /// </summary>
     public static void Hold(WorkerSettings settings)
     {
         try
@@ -88,7 +96,7 @@ internal static class PeerSlot
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The store, which needs the same folder, says what is wrong with it.
+            // The store uses the same folder and reports the error.
         }
     }
 
@@ -101,7 +109,7 @@ internal static class PeerSlot
         }
         catch (IOException) when (File.Exists(path))
         {
-            // Another process is that peer.
+            // Another process has claimed this peer.
             return false;
         }
     }

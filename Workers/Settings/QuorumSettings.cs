@@ -4,17 +4,20 @@ using AspireElection.Stores.Quorum;
 
 namespace AspireElection.Workers.Settings;
 
-/// <summary>What a peer of the quorum store is told, checked.</summary>
-/// <param name="Cluster">Who there is.</param>
-/// <param name="DataDirectory">Where each peer keeps what it must not forget.</param>
+/// <summary>The validated settings of a quorum peer.</summary>
+/// <param name="Cluster">The cluster configuration.</param>
+/// <param name="DataDirectory">The directory in which each peer persists its state.</param>
 internal sealed record QuorumSettings(QuorumPeers Cluster, string DataDirectory)
 {
-    /// <summary>Looks at the settings wherever they are given, so that a mistake is told at once; null with another store.</summary>
+    /// <summary>
+    /// Reads the peer's settings, or returns null if another store is selected. The settings are validated whenever
+    /// they are present, so that errors are reported early.
+    /// </summary>
     public static QuorumSettings? Read(GivenValues given, StoreChoice store, List<string> problems)
     {
         var folder = given[SettingsTable.DataDirectory];
         if (folder is not null && File.Exists(folder.Text))
-            problems.Add($"{folder.Source} is '{folder.Text}'; allowed: a folder, and this is a file");
+            problems.Add($"{folder.Source} is '{folder.Text}', which is a file; allowed: a folder");
         return QuorumPeers.Read(given, store.Kind, problems) is { } cluster
             ? new QuorumSettings(cluster, Path.GetFullPath(folder?.Text ?? Path.Combine(store.Folder, "aspire-election-quorum")))
             : null;
@@ -29,7 +32,10 @@ internal sealed record QuorumSettings(QuorumPeers Cluster, string DataDirectory)
         ClusterKey = Cluster.ClusterKey,
     };
 
-    /// <summary>Where the peer listens: its own address of the list; by a name of the host, on every address.</summary>
+    /// <summary>
+    /// Returns the URL that a peer listens on: its address in the peer list, or all addresses if the list has a host
+    /// name.
+    /// </summary>
     public string ListenUrl(string id)
     {
         var address = Cluster.Addresses[id];

@@ -3,12 +3,12 @@ using AspireElection.Stores.Files;
 
 namespace AspireElection.Workers.Settings;
 
-/// <summary>The settings as this process was given them; what is wrong with them goes to standard error.</summary>
+/// <summary>Loads the settings of this process and writes any errors to standard error.</summary>
 internal static class SettingsOfProcess
 {
     private const string File = "appsettings.json";
 
-    /// <summary>The settings, or null and the exit code where there is nothing to run.</summary>
+    /// <summary>Returns the settings, or null if the process must exit with <paramref name="exitCode"/>.</summary>
     public static WorkerSettings? Read(string[] arguments, out int exitCode)
     {
         exitCode = OrderlyExit.WrongSettings;
@@ -19,7 +19,7 @@ internal static class SettingsOfProcess
         }
         catch (InvalidDataException exception)
         {
-            Console.Error.WriteLine($"{File}: {exception.GetBaseException().Message.ReplaceLineEndings(" ")}; allowed: JSON");
+            Console.Error.WriteLine($"{File}: {exception.GetBaseException().Message.ReplaceLineEndings(" ")}; the file must be valid JSON");
             return null;
         }
 

@@ -6,12 +6,14 @@ using AspireElection.Workers.Output;
 
 namespace AspireElection.Workers.Settings;
 
-/// <summary>Reads and checks all settings and reports every wrong one, each in a line that names it as the user gave it.</summary>
+/// <summary>
+/// Reads and validates all settings. Each error is one line that names the flag or variable that the user set.
+/// </summary>
 internal sealed class SettingsReader
 {
     private const int ShortestSecret = 16;
 
-    /// <summary>What this version has.</summary>
+    /// <summary>The stores that the worker supports.</summary>
     private static readonly string[] Stores = ["redis", "postgres", "etcd", "kubernetes", "file", "quorum", "memory"];
 
     private readonly GivenValues _given;
@@ -23,7 +25,7 @@ internal sealed class SettingsReader
         _problems = problems;
     }
 
-    /// <summary>The settings, or every problem in a line of its own.</summary>
+    /// <summary>Returns the settings, or one error line for each invalid setting.</summary>
     public static (WorkerSettings? Settings, IReadOnlyList<string> Problems, bool Help) Read(
         IReadOnlyList<string> arguments, Func<string, string?> environment, Func<string, string?> appSettings)
     {
@@ -42,7 +44,8 @@ internal sealed class SettingsReader
         var store = StoreChoice.Read(_given, Stores, _problems);
         var quorum = QuorumSettings.Read(_given, store, _problems);
         var peer = quorum is null ? null : PeerSlot.Named(quorum, _given[SettingsTable.NodeId], _problems);
-        // The one that decided: the other may be set as well, where it has no say. Nor has the port of an image against the list of peers.
+        // Find the setting that determined the URLs; the other may be set but overridden. ASPNETCORE_HTTP_PORTS is
+        // excluded, because a container image's default port must not override the peer list.
         var given = new[] { _given[SharedSettings.Urls], _given[SharedSettings.Port] }.FirstOrDefault(value => value?.Source == urlsSource);
         var settings = new WorkerSettings
         {
@@ -87,7 +90,8 @@ internal sealed class SettingsReader
         var wrong = ElectionOptionsValidator.Problems(LockName, options).ToLookup(p => _given[SettingOf(p)] is not null);
         foreach (var problem in wrong[true])
             Add(problem);
-        // A default worked out from a wrong value would be a problem that nobody has.
+        // Report invalid defaults only if there is no other error, because defaults may be derived from an invalid
+        // value.
         if (_problems.Count == before)
         {
             foreach (var problem in wrong[false])
@@ -97,7 +101,9 @@ internal sealed class SettingsReader
         return options;
     }
 
-    /// <summary>The library's words for a wrong option, under the name by which the user knows it.</summary>
+    /// <summary>
+    /// Reports a validation error from the library under the name of the corresponding flag or variable.
+    /// </summary>
     private void Add(ElectionOptionsProblem problem)
     {
         var setting = SettingOf(problem);
@@ -141,9 +147,9 @@ internal sealed class SettingsReader
             return null;
         if (given.Text.Length < ShortestSecret)
             _problems.Add($"{given.Source} has {given.Text.Length} characters; allowed: at least {ShortestSecret}");
-        // No header carries them, so that nobody could ever say it.
+        // HTTP headers drop surrounding whitespace, so no client could send such a token.
         else if (given.Text != given.Text.Trim())
-            _problems.Add($"{given.Source} begins or ends with a blank; allowed: blanks only within");
+            _problems.Add($"{given.Source} has leading or trailing whitespace; remove it");
         return given.Text;
     }
 

@@ -2,55 +2,57 @@ using AspireElection.ServiceDefaults.Settings;
 
 namespace AspireElection.Workers.Settings;
 
-/// <summary>Every setting of a worker. Flags, variables, the help text and the table in <c>docs/settings.md</c> come from here.</summary>
+/// <summary>
+/// All settings of the worker. Parsing and <c>--help</c> use this table, and a test compares the docs with it.
+/// </summary>
 internal static class SettingsTable
 {
-    public static readonly Setting NodeId = new("--node-id", "NODE_ID", "the host's name; worker-1, worker-2 and so on under Aspire",
-        "this node's name, 1 to 128 characters of A-Z a-z 0-9 . _ -");
+    public static readonly Setting NodeId = new("--node-id", "NODE_ID", "the host name; worker-1, worker-2 and so on under Aspire",
+        "the ID of this node, 1 to 128 characters of A-Z a-z 0-9 . _ -");
 
-    public static readonly Setting Priority = new("--priority", "NODE_PRIORITY", "0", "a whole number, higher is preferred");
+    public static readonly Setting Priority = new("--priority", "NODE_PRIORITY", "0", "an integer; the node with the highest priority becomes the leader");
 
     public static readonly Setting LeaseDuration = new("--lease-duration", "LEASE_DURATION", "10s",
-        "how long a silent leader keeps the seat, at least 100ms");
+        "how long an unresponsive leader keeps its lease, at least 100ms");
 
-    public static readonly Setting RenewPeriod = new("--renew-period", "RENEW_PERIOD", "a third of the lease",
-        "heartbeat of the leader, at most half of lease minus margin");
+    public static readonly Setting RenewPeriod = new("--renew-period", "RENEW_PERIOD", "a third of the lease duration",
+        "how often the leader renews its lease, at most (lease duration - margin) / 2");
 
-    public static readonly Setting Margin = new("--margin", "LEASE_MARGIN", "a tenth of the lease",
-        "how much earlier the leader stops believing, below the lease");
+    public static readonly Setting Margin = new("--margin", "LEASE_MARGIN", "a tenth of the lease duration",
+        "how long before its lease expires the leader steps down, less than the lease duration");
 
     public static readonly Setting DrainLimit = new("--drain-limit", "DRAIN_LIMIT", "4s",
-        "how long a job may drain when its leader resigns");
+        "how long jobs may take to stop when the leader resigns");
 
-    public static readonly Setting RetryPeriod = new("--retry-period", "RETRY_PERIOD", "a fifth of the lease, at most 2s",
-        "how often a follower looks where the store cannot tell it, below the lease");
+    public static readonly Setting RetryPeriod = new("--retry-period", "RETRY_PERIOD", "a fifth of the lease duration, at most 2s",
+        "how often a follower polls if the store cannot notify it, less than the lease duration");
 
-    public static readonly Setting NodeTimeout = new("--node-timeout", "NODE_TIMEOUT", "three leases",
-        "when a silent member is taken off the list, above the lease");
+    public static readonly Setting NodeTimeout = new("--node-timeout", "NODE_TIMEOUT", "three lease durations",
+        "how long an unresponsive member stays listed, more than the lease duration");
 
-    public static readonly Setting DataDirectory = new("--data-dir", "DATA_DIR", "a folder beside the lock",
-        "quorum: where term, vote and log are kept");
+    public static readonly Setting DataDirectory = new("--data-dir", "DATA_DIR", "a subfolder of the lock directory",
+        "quorum: the folder that stores the term, vote and log");
 
     public static readonly Setting Observer = new("--observer", "OBSERVER", "false",
-        "true: watches, never stands");
+        "true: observe the election without campaigning");
 
     public static readonly Setting ReplaceDead = new("--replace-dead", "REPLACE_DEAD", "true",
-        "false: a leader of this machine whose process has ended is replaced after its lease, not at once");
+        "true: replace a leader on this machine as soon as its process exits; false: wait for its lease to expire");
 
     public static readonly Setting ReplaceDisconnected = new("--replace-disconnected", "REPLACE_DISCONNECTED", "true on PostgreSQL",
-        "on Redis and PostgreSQL, true: replace a leader when its connection closes; false: wait for its lease");
+        "on Redis and PostgreSQL, true: replace a leader when its connection closes; false: wait for its lease to expire");
 
-    public static readonly Setting StatusLine = new("--status-line", "STATUS_LINE", "true at a terminal",
-        "true: a status line a second");
+    public static readonly Setting StatusLine = new("--status-line", "STATUS_LINE", "true in a terminal",
+        "true: print a status line every second");
 
-    public static readonly Setting Address = new("--address", "NODE_ADDRESS", "where it listens; the host's own address where that is every one",
-        "where others reach this node: host, host:port or http://host:port");
+    public static readonly Setting Address = new("--address", "NODE_ADDRESS", "the listening address, or the host's IP address for a wildcard binding",
+        "the address that this node advertises: host, host:port or http://host:port");
 
     public static readonly Setting Hosts = new("--hosts", "NODE_HOSTS", "",
-        "further names under which others ask this node for its elections, such as *.example.org, comma separated; addresses and names without a dot always work");
+        "additional comma-separated host names that may be used to query this node, such as *.example.org; IP addresses and names without a dot are always allowed");
 
     public static readonly Setting AdminToken = new(null, "ELECTION_ADMIN_TOKEN", "",
-        "opens the drills over HTTP, at least 16 characters")
+        "enables the HTTP endpoints for failover tests, at least 16 characters")
     { Secret = true };
 
     public static readonly IReadOnlyList<Setting> All =
@@ -61,8 +63,8 @@ internal static class SettingsTable
         SharedSettings.Etcd, SharedSettings.Kubeconfig, SharedSettings.Namespace, SharedSettings.ClusterKey, AdminToken,
     ];
 
-    /// <summary>The answer to <c>--help</c>.</summary>
+    /// <summary>Returns the text that <c>--help</c> prints.</summary>
     public static string Help() =>
-        "One node of an election. Flags win over environment variables, those over appsettings.json.\n\n" +
+        "Runs one node of an election. Flags override environment variables, which override appsettings.json.\n\n" +
         Setting.Lines(All) + "\n\nDurations: 500ms, 15s, 1m or hh:mm:ss.\n";
 }

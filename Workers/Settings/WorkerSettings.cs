@@ -3,51 +3,55 @@ using AspireElection.ServiceDefaults.Stores;
 
 namespace AspireElection.Workers.Settings;
 
-/// <summary>What a worker was told, checked. No record: the text of one would show the token that opens the drills.</summary>
+/// <summary>
+/// The validated settings of a worker. This is not a record, whose <c>ToString</c> would print the admin token.
+/// </summary>
 internal sealed class WorkerSettings
 {
     public required StoreChoice Store { get; init; }
 
     public required string LockName { get; init; }
 
-    /// <summary>How the node takes part, checked.</summary>
+    /// <summary>The validated election options.</summary>
     public required ElectionOptions Election { get; init; }
 
-    /// <summary>The lease duration in the user's words, for the line that says that a server does not take it.</summary>
+    /// <summary>
+    /// The lease duration setting as the user spelled it, for the error message if a server rejects it.
+    /// </summary>
     public required string LeaseDurationAsGiven { get; init; }
 
     public TimeSpan NodeTimeout => Election.NodeTimeout ?? Election.LeaseDuration * 3;
 
     public required bool StatusLine { get; init; }
 
-    /// <summary>Whether somebody sees colours: at a terminal, unless NO_COLOR is set.</summary>
+    /// <summary>Whether to use colors: the output is a terminal and NO_COLOR is not set.</summary>
     public required bool Colours { get; init; }
 
-    /// <summary>Where HTTP is to listen, <c>;</c> separated; a port 0 is chosen by the system.</summary>
+    /// <summary>The URLs to listen on, separated by <c>;</c>. Port 0 selects a free port.</summary>
     public required string Urls { get; set; }
 
-    /// <summary>The setting that said so, for the line that says that the port is taken.</summary>
+    /// <summary>The setting that determined <see cref="Urls"/>, for the error message if binding fails.</summary>
     public required string UrlsSource { get; init; }
 
-    /// <summary>Where others reach the node, if somebody said so.</summary>
+    /// <summary>The address to advertise to other nodes, if one is configured.</summary>
     public AnnouncedAddress? Address { get; init; }
 
-    /// <summary>Under which names others ask for it, besides those that only it can have.</summary>
+    /// <summary>The host names that requests may use in addition to those that are always allowed.</summary>
     public HostList Hosts { get; init; } = HostList.None;
 
-    /// <summary>With the quorum store; else null.</summary>
+    /// <summary>The quorum settings, or null if another store is selected.</summary>
     public QuorumSettings? Quorum { get; init; }
 
-    /// <summary>With the quorum store and no name: this process is to take a free peer of this host.</summary>
+    /// <summary>Whether this process must claim a free quorum peer on this machine because it has no node ID.</summary>
     public bool ClaimsPeer { get; init; }
 
-    /// <summary>Whether somebody said where to listen.</summary>
+    /// <summary>Whether the listen URLs were configured explicitly.</summary>
     public bool UrlsGiven { get; init; }
 
-    /// <summary>Opens the drills; null: there are none.</summary>
+    /// <summary>The token that authorizes failover tests, or null if they are disabled.</summary>
     public string? AdminToken { get; init; }
 
-    /// <summary>Tells the library what the worker was told.</summary>
+    /// <summary>Copies the election settings to the library's options.</summary>
     public void ApplyTo(ElectionOptions options)
     {
         options.NodeId = Election.NodeId;

@@ -3,8 +3,8 @@ using AspireElection.Stores.Quorum;
 namespace AspireElection.Workers.Stores;
 
 /// <summary>
-/// Ends the connections between peers once this node has resigned, and before the web server stops: it would wait for them as
-/// for requests that are being answered.
+/// Closes the peer connections after this node has resigned and before the web server stops. The server would otherwise
+/// wait for them as if they were pending requests.
 /// </summary>
 internal sealed class QuorumConnections(QuorumStore peer) : IHostedLifecycleService
 {

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.AspNetCore.Health;
 
-/// <summary>Whether the election's loops still turn: if not, only a restart of the process helps.</summary>
+/// <summary>
+/// A liveness check that fails if the election's loops have stalled, which only a process restart fixes.
+/// </summary>
 internal sealed class LoopCheck(Candidate candidate) : IHealthCheck
 {
     private static readonly TimeSpan ShortestLimit = TimeSpan.FromSeconds(10);
@@ -15,6 +17,6 @@ internal sealed class LoopCheck(Candidate candidate) : IHealthCheck
         return Task.FromResult(silence < limit
             ? HealthCheckResult.Healthy()
             : HealthCheckResult.Unhealthy(string.Create(
-                CultureInfo.InvariantCulture, $"the election loop has stood still for {silence.TotalSeconds:0.0} s")));
+                CultureInfo.InvariantCulture, $"the election loop has been stalled for {silence.TotalSeconds:0.0} s")));
     }
 }

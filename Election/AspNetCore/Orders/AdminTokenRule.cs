@@ -1,17 +1,19 @@
 namespace AspireElection.AspNetCore.Orders;
 
-/// <summary>What a token has to be that opens drills.</summary>
+/// <summary>Validates admin tokens, which authorize failover tests.</summary>
 internal static class AdminTokenRule
 {
     public const int Shortest = 16;
 
-    /// <summary>What is wrong with one, without showing it; null where nothing is.</summary>
-    /// <param name="setting">Where it was given.</param>
-    /// <param name="token">The secret.</param>
-    /// <param name="ofWorkers">It is sent in a header, which loses blanks at its ends.</param>
+    /// <summary>Returns an error message that does not contain the token, or null if the token is valid.</summary>
+    /// <param name="setting">The name of the setting that holds the token.</param>
+    /// <param name="token">The token to validate.</param>
+    /// <param name="ofWorkers">
+    /// Whether the token is sent in an HTTP header, which drops leading and trailing whitespace.
+    /// </param>
     public static string? Problem(string setting, string token, bool ofWorkers) =>
         token.Length < Shortest ? $"{setting} has {token.Length} characters; allowed: at least {Shortest}"
-        : token.Any(c => c is < ' ' or > '~') ? $"{setting} has a character that is none of printable ASCII; allowed: letters, digits, signs and spaces"
-        : ofWorkers && token != token.Trim() ? $"{setting} begins or ends with a blank; allowed: blanks only within"
+        : token.Any(c => c is < ' ' or > '~') ? $"{setting} contains a character that is not printable ASCII; allowed: letters, digits, punctuation and spaces"
+        : ofWorkers && token != token.Trim() ? $"{setting} has leading or trailing whitespace; remove it"
         : null;
 }

@@ -1,6 +1,9 @@
 namespace AspireElection.AspNetCore.Orders;
 
-/// <summary>What an operator has this node suffer: no renewals for a while, or no traffic with the store at all.</summary>
+/// <summary>
+/// The faults that a failover test currently injects into this node: paused renewals, or a cut that blocks all store
+/// traffic.
+/// </summary>
 internal sealed class Drill(TimeProvider clock) : IDisposable
 {
     private readonly Lock _gate = new();
@@ -8,7 +11,9 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
     private long _pausedUntil = long.MinValue;
     private long _cutUntil = long.MinValue;
 
-    /// <summary>Fires when the next cut begins, so that what waits in the store is cut off as well.</summary>
+    /// <summary>
+    /// A token that is canceled when the next cut starts, to abort store calls that are already waiting.
+    /// </summary>
     public CancellationToken CutBegins
     {
         get
@@ -46,14 +51,14 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
         begins.Cancel();
     }
 
-    /// <exception cref="StoreUnavailableException">A cut is under way.</exception>
-    public void ThrowIfCut() => ThrowUntil(_cutUntil, "cut off from its store");
+    /// <exception cref="StoreUnavailableException">A cut is in progress.</exception>
+    public void ThrowIfCut() => ThrowUntil(_cutUntil, "disconnected this node from its store");
 
-    /// <exception cref="StoreUnavailableException">Renewals are paused, or a cut is under way.</exception>
+    /// <exception cref="StoreUnavailableException">Renewals are paused, or a cut is in progress.</exception>
     public void ThrowIfPaused()
     {
         ThrowIfCut();
-        ThrowUntil(_pausedUntil, "kept from renewing and standing");
+        ThrowUntil(_pausedUntil, "paused this node's renewals and campaigns");
     }
 
     public void Dispose() => _cutBegins.Dispose();
@@ -66,7 +71,7 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
         {
             var now = clock.GetTimestamp();
             if (now < timestamp)
-                throw new StoreUnavailableException(FormattableString.Invariant($"this node is {what} by a drill, for another {clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
+                throw new StoreUnavailableException(FormattableString.Invariant($"a failover test has {what} for another {clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
         }
     }
 }

@@ -5,16 +5,22 @@ using System.Text;
 namespace AspireElection.AspNetCore.Orders;
 
 /// <summary>
-/// How somebody shows a worker that he has its token, without sending it: whoever has taken the port of a dead worker would get it. The worker
-/// gives a number that is used once, and is answered with a code over that number, the node and the order. A code that another node is
-/// sent opens nothing at this one.
+/// A challenge-response protocol by which a client proves that it has a node's admin token without sending it. Sending
+/// the token is unsafe because another process may have bound the port of a node that exited. The node issues a
+/// single-use nonce, and the client responds with an HMAC of the nonce, the node's identity and the command, so a proof
+/// for one node is invalid on any other.
 /// </summary>
 internal static class DrillProof
 {
-    /// <summary>Of the header <c>Authorization</c>: the number and the code follow, parted by a colon.</summary>
+    /// <summary>
+    /// The <c>Authorization</c> scheme. Its parameter is the nonce and the HMAC, separated by a colon.
+    /// </summary>
     public const string Scheme = "Election-Proof";
 
-    /// <summary>Carries the code of who only reads. It may be heard by whoever has taken a port, and opens nothing else.</summary>
+    /// <summary>
+    /// The header that authorizes read-only requests. Its value is constant and can be captured by a process that has
+    /// bound a node's port, so it grants nothing else.
+    /// </summary>
     public const string ReadHeader = "Election-Reader";
 
     private const int Length = 32;
@@ -23,22 +29,26 @@ internal static class DrillProof
 
     public static bool IsNumber(string text) => text.Length == Length && text.All(char.IsAsciiHexDigitLower);
 
-    /// <param name="token">What both have.</param>
-    /// <param name="number">The worker's.</param>
-    /// <param name="node">To whom it is said: <c>node#instance</c>.</param>
-    /// <param name="order">Path and query of the request.</param>
+    /// <summary>Computes the HMAC that authorizes one command on one node.</summary>
+    /// <param name="token">The shared admin token.</param>
+    /// <param name="number">The nonce that the node issued.</param>
+    /// <param name="node">The target node, as <c>node#instance</c>.</param>
+    /// <param name="order">The path and query of the request.</param>
     public static string CodeOf(string token, string number, string node, string order) => Convert.ToHexStringLower(
         HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes($"{number}\n{node}\n{order}")));
 
-    /// <summary>The same for all who know the token.</summary>
+    /// <summary>Computes the value of <see cref="ReadHeader"/>, which depends only on the token.</summary>
     public static string ReadCodeOf(string token) => Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), "read the election"u8));
 
     public static bool MayRead(string? code, string token) =>
         code is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(ReadCodeOf(token)));
 
-    /// <summary>Orders something of a worker.</summary>
-    /// <returns>Its answer; 404 also where it gives no number, because it is of an older version or has no token.</returns>
-    /// <exception cref="HttpRequestException">No answer came.</exception>
+    /// <summary>Fetches a nonce from a node and sends it a signed command.</summary>
+    /// <returns>
+    /// The status code of the response, or 404 if the node issues no nonce because it runs an older version or has no
+    /// token.
+    /// </returns>
+    /// <exception cref="HttpRequestException">The node did not respond.</exception>
     public static async Task<HttpStatusCode> SendAsync(HttpClient http, Uri place, string election, string order, string node, string token, CancellationToken cancellationToken, string root = "/election")
     {
         string number;

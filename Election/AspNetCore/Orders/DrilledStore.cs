@@ -3,7 +3,9 @@ using AspireElection.Stores;
 
 namespace AspireElection.AspNetCore.Orders;
 
-/// <summary>The node's store as a drill leaves it: as if the connection to it were down, or as if the leader forgot to renew.</summary>
+/// <summary>
+/// Wraps a node's store and injects the faults of a failover test: a lost connection, or failing renewals.
+/// </summary>
 internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBehind(store.Kind), IStoreClock
 {
     public override string Promise => store.Promise;
@@ -13,7 +15,8 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBeh
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         var cut = drill.CutBegins;
-        // A paused leader that stood again at once would win and lose the seat until the pause ends.
+        // Otherwise a paused leader would campaign again immediately, and repeatedly win and lose the lease until the
+        // pause ends.
         drill.ThrowIfPaused();
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cut);
         try
@@ -30,7 +33,7 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBeh
     {
         drill.ThrowIfPaused();
         var answer = await store.RenewAsync(term, leaseDuration, cancellationToken);
-        // What was under way when the connection went down has no answer.
+        // A renewal that was in flight when the fault started must lose its response.
         drill.ThrowIfPaused();
         return answer;
     }
@@ -66,5 +69,5 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBeh
         return Task.FromResult(store);
     }
 
-    private static StoreUnavailableException CutOff() => new("this node was cut off from its store by a drill");
+    private static StoreUnavailableException CutOff() => new("a failover test has disconnected this node from its store");
 }

@@ -1,6 +1,8 @@
 namespace AspireElection.AspNetCore.Orders;
 
-/// <summary>The numbers that this worker gave for orders, each good for one order and for a short time.</summary>
+/// <summary>
+/// Issues nonces for admin commands. Each nonce is valid for one command and expires after a short time.
+/// </summary>
 internal sealed class GivenNumbers(TimeProvider clock)
 {
     private const int Most = 256;
@@ -23,7 +25,7 @@ internal sealed class GivenNumbers(TimeProvider clock)
         return number;
     }
 
-    /// <summary>Whether it was given and not taken yet.</summary>
+    /// <summary>Consumes a nonce. Returns false if it was never issued, has expired or was already used.</summary>
     public bool TryTake(string number)
     {
         lock (_gate)

@@ -6,8 +6,8 @@ using AspireElection.Timing;
 namespace AspireElection.AspNetCore.Orders;
 
 /// <summary>
-/// Where an AppHost asks a replica who leads, and tells it to resign or to pause. It is there only where the AppHost has given the replica a token
-/// (<see cref="TokenVariable"/>), and answers nobody who does not know it.
+/// Serves the endpoints through which an AppHost queries a replica for the leader and makes it resign or pause its
+/// renewals. They exist only if <see cref="TokenVariable"/> is set, and every request must prove that it has the token.
 /// </summary>
 internal sealed class OrdersOfAppHost(string token, IServiceProvider services) : IStartupFilter
 {
@@ -48,7 +48,7 @@ internal sealed class OrdersOfAppHost(string token, IServiceProvider services) :
     {
         if (order == "resign")
         {
-            // Answered at once: the resign itself lasts as long as the jobs drain.
+            // Respond without waiting, because resigning takes as long as the jobs take to drain.
             _ = candidate.ResignAsync();
             return EndAsync(http, StatusCodes.Status202Accepted, "resigning");
         }

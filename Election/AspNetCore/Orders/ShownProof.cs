@@ -5,10 +5,10 @@ using Microsoft.AspNetCore.Http.Extensions;
 
 namespace AspireElection.AspNetCore.Orders;
 
-/// <summary>The other side of <see cref="DrillProof"/>.</summary>
+/// <summary>The server side of the <see cref="DrillProof"/> protocol.</summary>
 internal static class ShownProof
 {
-    /// <summary>Whether the request shows that its sender has the token. The number is used up by it.</summary>
+    /// <summary>Returns whether the request proves that its sender has the token. Consumes the nonce.</summary>
     public static bool IsRight(HttpRequest request, string token, GivenNumbers numbers, CandidateId node)
     {
         if (!AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var header) || header.Scheme != DrillProof.Scheme

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.AspNetCore;
 
-/// <summary>What the library adds to anyone's web application.</summary>
+/// <summary>Tests the endpoints that the library adds to an ASP.NET Core application.</summary>
 public sealed class WebApplicationTests : IAsyncLifetime
 {
     private readonly TestElection _test = new();
@@ -27,14 +27,14 @@ public sealed class WebApplicationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_endpoint_of_the_leader_is_answered_by_nobody_else_and_others_say_where_it_is()
+    public async Task A_leader_only_endpoint_is_served_by_the_leader_and_redirected_by_followers()
     {
         var (one, two) = (await StartAsync("one"), await StartAsync("two"));
         using (var nobody = await _http.PostAsync(new Uri(one, "orders"), null))
         {
             Assert.Equal(HttpStatusCode.ServiceUnavailable, nobody.StatusCode);
             Assert.NotNull(nobody.Headers.RetryAfter);
-            Assert.Equal("nobody leads 'shop' at the moment\n", await nobody.Content.ReadAsStringAsync());
+            Assert.Equal("election 'shop' currently has no leader\n", await nobody.Content.ReadAsStringAsync());
         }
 
         await _test.LeadAsync(_apps[0].GetElection("shop"));
@@ -44,9 +44,9 @@ public sealed class WebApplicationTests : IAsyncLifetime
         {
             using var follows = await _http.PostAsync(new Uri(two, "orders?now=1"), null);
             return follows.StatusCode == HttpStatusCode.TemporaryRedirect && follows.Headers.Location == new Uri(one, "orders?now=1");
-        }, "the other sends on");
+        }, "the follower redirects");
 
-        // A path that looks like a host leads to no other one.
+        // A path that looks like a host name must not redirect to that host.
         using var odd = await _http.GetAsync(new Uri($"{two.AbsoluteUri}/evil.example/orders"));
         Assert.Equal(HttpStatusCode.TemporaryRedirect, odd.StatusCode);
         Assert.StartsWith(one.AbsoluteUri, odd.Headers.Location!.OriginalString, StringComparison.Ordinal);
@@ -55,7 +55,7 @@ public sealed class WebApplicationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_page_is_read_only_but_for_who_passes_the_policy()
+    public async Task The_election_page_is_read_only_unless_the_user_satisfies_the_policy()
     {
         var one = await StartAsync("one");
         var node = _apps[0].GetElection("shop");
@@ -65,7 +65,7 @@ public sealed class WebApplicationTests : IAsyncLifetime
         await Wait.UntilAsync(
             async () => await _http.GetStringAsync(new Uri(one, "election/")) is var shown
                 && shown.Contains("All is well: one has led shop since", StringComparison.Ordinal) && shown.Contains("one became the first leader", StringComparison.Ordinal),
-            "the page knows");
+            "the page shows the leader");
         foreach (var part in new[] { "page.css", "page.js", "fine.svg", "incident.md" })
             Assert.NotEmpty(await _http.GetStringAsync(new Uri(one, $"election/{part}")));
         Assert.DoesNotContain("<form method", await _http.GetStringAsync(new Uri(one, "election/")), StringComparison.Ordinal);
@@ -78,7 +78,7 @@ public sealed class WebApplicationTests : IAsyncLifetime
         Assert.DoesNotContain("Kill the process", page, StringComparison.Ordinal);
         using var resigned = await SendAsync(Regex.Match(page, "name=\"key\" value=\"([0-9a-f]+)\"").Groups[1].Value);
         Assert.Equal(HttpStatusCode.SeeOther, resigned.StatusCode);
-        await Wait.UntilAsync(() => held.EndedBecause == LossReason.Resigned, "it has resigned");
+        await Wait.UntilAsync(() => held.EndedBecause == LossReason.Resigned, "the leader has resigned");
 
         async Task<HttpResponseMessage> SendAsync(string key)
         {

@@ -4,11 +4,11 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Workers;
 
-/// <summary>That operators are told of an election that nobody led.</summary>
+/// <summary>Tests the alert for an election that had no leader.</summary>
 public sealed class AlertTests
 {
     [Fact]
-    public async Task A_gap_longer_than_a_lease_is_told_once_by_the_leader_that_ended_it()
+    public async Task A_leaderless_gap_longer_than_the_lease_duration_is_reported_once_by_the_next_leader()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows requires a privilege to create a symbolic link, and cannot move a directory that is in use.");
         using var folder = new LockFolder();
@@ -20,7 +20,7 @@ public sealed class AlertTests
                 Interlocked.Add(ref counted, (long)value);
         });
         using var log = new KeptLog(LogLevel.Warning);
-        // Nodes make a folder that is missing, but none behind a link.
+        // Nodes create a missing folder, but not the missing target of a symbolic link.
         var (locks, disk) = (Path.Combine(folder.Path, "locks"), Path.Combine(folder.Path, "disk"));
         Directory.CreateDirectory(disk);
         File.CreateSymbolicLink(locks, disk);
@@ -29,25 +29,25 @@ public sealed class AlertTests
         worker.Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
         await worker.LeadsAsync();
         await UntilRunsAsync(0);
-        // A slow start may have been a gap, too.
+        // A slow start may already have counted as a gap.
         var countedBefore = Interlocked.Read(ref counted);
         log.Lines.Clear();
 
-        // The store is gone for longer than a lease, and with it the leader.
+        // Make the store unavailable for longer than the lease duration, so that the leader steps down.
         var candidate = worker.Services.GetRequiredKeyedService<Candidate>(election);
         Directory.Move(disk, $"{disk}.away");
-        await Wait.UntilAsync(() => candidate.StoreOutage > candidate.LeaseDuration * 3, "the store is away for three leases");
+        await Wait.UntilAsync(() => candidate.StoreOutage > candidate.LeaseDuration * 3, "the store is unavailable for three lease durations");
         Directory.Move($"{disk}.away", disk);
         await worker.LeadsAsync();
         await Wait.UntilAsync(() => Alerts().Any(), "the alert");
-        // The job goes on, and says no more of the same gap.
+        // Later runs of the job must not report the same gap again.
         await UntilRunsAsync(await RunsAsync() + 1);
 
         var line = Assert.Single(Alerts());
-        Assert.Matches($@"^Election '{election}' was without a leader for [0-9]+\.[0-9] s before term [0-9]+$", line);
+        Assert.Matches($@"^Election '{election}': there was no leader for [0-9]+\.[0-9] s before term [0-9]+$", line);
         Assert.Equal(countedBefore + 1, Interlocked.Read(ref counted));
 
-        IEnumerable<string> Alerts() => log.Lines.Where(l => l.Contains("was without a leader", StringComparison.Ordinal));
+        IEnumerable<string> Alerts() => log.Lines.Where(l => l.Contains("there was no leader", StringComparison.Ordinal));
 
         async Task<long> RunsAsync() => (await worker.GetAsync("/jobs")).Status == 200
             ? (await worker.JobAsync("alerts")).GetProperty("runs").GetInt64()

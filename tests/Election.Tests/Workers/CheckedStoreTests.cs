@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Workers;
 
-/// <summary>What a worker does about a setting that only its server could refuse.</summary>
+/// <summary>Tests how a worker handles a setting that only the server can reject.</summary>
 public sealed class CheckedStoreTests
 {
     private readonly SimulatedClock _clock = new();
@@ -24,7 +24,7 @@ public sealed class CheckedStoreTests
     }
 
     [Fact]
-    public async Task A_wrong_value_ends_the_worker_with_a_line_that_names_it()
+    public async Task A_rejected_lease_duration_stops_the_worker_with_an_error_that_names_the_setting()
     {
         await RefusedAsync(leaseIsTooShort: true);
         Assert.Equal("--lease-duration is '1s': the server says so", _wrong.Line);
@@ -32,7 +32,7 @@ public sealed class CheckedStoreTests
     }
 
     [Fact]
-    public async Task Any_other_trouble_is_waited_out()
+    public async Task Other_store_errors_do_not_stop_the_worker()
     {
         await RefusedAsync(leaseIsTooShort: false);
         Assert.Null(_wrong.Line);
@@ -40,7 +40,7 @@ public sealed class CheckedStoreTests
     }
 
     [Fact]
-    public async Task Who_has_led_stays_when_its_server_is_changed()
+    public async Task A_worker_that_has_been_leader_keeps_running_when_the_server_rejects_its_settings()
     {
         var grant = await _store.AcquireAsync(Standing(), default);
         await _store.ReleaseAsync(grant.Term, default);

@@ -4,15 +4,15 @@ using AspireElection.Workers.Demos;
 
 namespace AspireElection.Workers;
 
-/// <summary>The demos, as a user sees them: every line that is promised, exit code 0, and nothing left behind.</summary>
+/// <summary>Runs the demos as a user would, and checks their output, exit code and cleanup.</summary>
 public sealed partial class DemoTests
 {
     [Fact, IntegrationTier]
-    public async Task Three_workers_elect_through_files_and_one_takes_over_from_a_leader_that_is_stopped()
+    public async Task The_file_demo_elects_a_leader_and_shows_a_handover_when_the_leader_stops()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The test expects the SIGTERM that the demo sends on Unix.");
         using var temporary = new LockFolder();
-        // What a user has set for other workers does not disturb the demo.
+        // Worker settings in the user's environment must not affect the demo.
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}", "PORT=1", "NODE_PRIORITY=high", "RENEW_PERIOD=1h");
         Assert.Equal(0, await demo.EndAsync());
         var lines = demo.Output;
@@ -26,12 +26,12 @@ public sealed partial class DemoTests
         Assert.Contains(lines.Take(stopped), l => l.Contains($"👑 [{first}] Status: LEADER", StringComparison.Ordinal));
         Assert.Contains(lines.Take(stopped), l => l.Contains("👥", StringComparison.Ordinal));
         Assert.Contains(lines.Skip(stopped), l => l.Contains($"[{first}] LOST LEADERSHIP", StringComparison.Ordinal) && l.EndsWith("reason=stopped", StringComparison.Ordinal));
-        var takeover = lines[Index(lines, "has taken over")];
+        var takeover = lines[Index(lines, "took over")];
         var next = Node().Match(takeover).Value;
         Assert.NotEqual(first, next);
         Assert.Matches(@"over [0-9.]+ ms after the signal, [0-9.]+ ms after", takeover);
         Assert.Contains(lines.Skip(stopped), l => l.Contains($"👑 [{next}] Status: LEADER", StringComparison.Ordinal));
-        Assert.Equal("▶ All have ended in order, and their folder is removed.", lines[^1]);
+        Assert.Equal("▶ All workers exited cleanly, and their folder was deleted.", lines[^1]);
         Assert.Empty(Directory.GetDirectories(temporary.Path, "election-demo-*"));
     }
 
@@ -53,12 +53,12 @@ public sealed partial class DemoTests
     }
 
     [Fact, IntegrationTier]
-    public async Task A_demo_that_is_interrupted_ends_its_workers()
+    public async Task An_interrupted_demo_stops_its_workers()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Finds leftover processes through /proc.");
         using var temporary = new LockFolder();
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}");
-        await Wait.UntilAsync(() => Speak(demo) == 3, "three workers speak", within: WorkerProcess.StartTimeout);
+        await Wait.UntilAsync(() => Speak(demo) == 3, "three workers have printed output", within: WorkerProcess.StartTimeout);
         var folder = Assert.Single(Directory.GetDirectories(temporary.Path, "election-demo-*"));
         demo.Stop();
         Assert.Equal(0, await demo.EndAsync());
@@ -67,28 +67,28 @@ public sealed partial class DemoTests
     }
 
     [Fact, IntegrationTier]
-    public async Task Five_nodes_of_one_process_beat_acknowledge_and_take_over()
+    public async Task The_fan_out_demo_shows_heartbeats_acknowledgements_a_handover_and_a_failover()
     {
         await using var demo = new WorkerProcess("demo fanout");
         Assert.Equal(0, await demo.EndAsync());
         var lines = demo.Output;
         Assert.Empty(demo.Errors);
         Assert.All(lines, l => Assert.Matches(@"^(▶|n[1-5] │) ", l));
-        Assert.Equal(3, lines.Count(l => l.Contains("🎉 leads, term=", StringComparison.Ordinal)));
+        Assert.Equal(3, lines.Count(l => l.Contains("🎉 became leader, term=", StringComparison.Ordinal)));
         Assert.Contains(lines, l => l.EndsWith("acknowledged by 4 of 4", StringComparison.Ordinal));
         Assert.Contains(lines, l => l.EndsWith("acknowledged by 3 of 3", StringComparison.Ordinal));
-        Assert.True(Index(lines, "stops.") < Index(lines, "leads no more: Stopped"));
-        Assert.True(Index(lines, "falls silent") < Index(lines, "stand ready for a new election"));
-        Assert.Contains(lines, l => l.Contains("leads no more: Expired", StringComparison.Ordinal));
-        Assert.Matches(@"lost [1-9][0-9]* announcements", lines[Index(lines, "A listener that read nothing")]);
+        Assert.True(Index(lines, "stops.") < Index(lines, "lost leadership: Stopped"));
+        Assert.True(Index(lines, "becomes unresponsive") < Index(lines, "are ready for a new election"));
+        Assert.Contains(lines, l => l.Contains("lost leadership: Expired", StringComparison.Ordinal));
+        Assert.Matches(@"lost [1-9][0-9]* announcements", lines[Index(lines, "A listener that never read")]);
     }
 
     [Fact]
-    public async Task A_demo_that_is_none_is_a_wrong_value_and_help_lists_those_that_are()
+    public async Task An_unknown_demo_exits_with_code_2_and_help_lists_the_demos()
     {
         await using var wrong = new WorkerProcess("demo tricks");
         Assert.Equal(2, await wrong.EndAsync());
-        Assert.StartsWith("tricks is no demo; there are:", wrong.Errors[0], StringComparison.Ordinal);
+        Assert.StartsWith("Unknown demo 'tricks'. Available demos:", wrong.Errors[0], StringComparison.Ordinal);
         await using var help = new WorkerProcess("demo --help");
         Assert.Equal(0, await help.EndAsync());
         Assert.Equal(Demo.HelpText().TrimEnd().ReplaceLineEndings("\n").Split('\n'), help.Output);
@@ -97,7 +97,7 @@ public sealed partial class DemoTests
     private static int Index(IReadOnlyList<string> lines, string text)
     {
         var index = lines.ToList().FindIndex(l => l.Contains(text, StringComparison.Ordinal));
-        Assert.True(index >= 0, $"'{text}' is in no line of:\n{string.Join('\n', lines)}");
+        Assert.True(index >= 0, $"No line contains '{text}':\n{string.Join('\n', lines)}");
         return index;
     }
 
@@ -112,7 +112,7 @@ public sealed partial class DemoTests
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // It has ended meanwhile, or is somebody else's.
+            // The process has exited or belongs to another user.
             return string.Empty;
         }
     }

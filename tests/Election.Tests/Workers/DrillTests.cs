@@ -3,7 +3,7 @@ using AspireElection.AspNetCore.Orders;
 
 namespace AspireElection.Workers;
 
-/// <summary>What an operator may do to a node over HTTP.</summary>
+/// <summary>Tests the worker's admin endpoints for failover tests.</summary>
 public sealed class DrillTests : IDisposable
 {
     private const string Token = "a token of some length";
@@ -14,7 +14,7 @@ public sealed class DrillTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_resign_by_an_operator_needs_the_token_and_the_leader()
+    public async Task Resign_requires_the_admin_token_and_is_accepted_only_by_the_leader()
     {
         await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{_folder.Path}\" --node-id n1 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{_folder.Path}\" --node-id n2 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
@@ -29,7 +29,7 @@ public sealed class DrillTests : IDisposable
         Assert.Equal(202, await first.PostAsync(Resign, Token));
 
         await second.LeadsAsync();
-        await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.Contains("📣 [n1] NEW LEADER n2", StringComparison.Ordinal)), "the line of the new leader");
+        await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.Contains("📣 [n1] NEW LEADER n2", StringComparison.Ordinal)), "the NEW LEADER line");
         var events = first.Output.Lines.Where(l => l.StartsWith("20", StringComparison.Ordinal)).Select(l => l.Split(' ', 2)[1]).ToList();
         Assert.Equal("✅ [n1] Leader election started. Press Ctrl+C to stop", events[0]);
         Assert.StartsWith("🎉 [n1] BECAME LEADER term=", events[1], StringComparison.Ordinal);
@@ -40,7 +40,7 @@ public sealed class DrillTests : IDisposable
     private static async Task RunsAJobAsync(WorkerInProcess leader, WorkerInProcess follower)
     {
         const string Run = "/election/leader-election-demo/jobs/migrations/run";
-        await Wait.UntilAsync(async () => (await StateAsync()).StartsWith("skipped", StringComparison.Ordinal), "it ran once");
+        await Wait.UntilAsync(async () => (await StateAsync()).StartsWith("skipped", StringComparison.Ordinal), "the job has run once");
         Assert.Equal(401, await leader.PostAsync(Run, null));
         Assert.Equal(409, await follower.PostAsync(Run, Token));
         Assert.Equal(404, await leader.PostAsync("/election/leader-election-demo/jobs/other/run", Token));
@@ -50,7 +50,7 @@ public sealed class DrillTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_shows_that_he_has_the_token_need_not_send_it()
+    public async Task A_signed_command_is_accepted_once_and_only_with_the_right_token_and_node()
     {
         const string Election = "leader-election-demo";
         const string Pause = $"/election/{Election}/pause?for=1ms";
@@ -75,7 +75,7 @@ public sealed class DrillTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_token_there_are_no_drills()
+    public async Task Admin_endpoints_do_not_exist_without_a_token()
     {
         await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1");
         Assert.Equal(404, await worker.PostAsync("/election/leader-election-demo/resign", Token));
@@ -84,12 +84,12 @@ public sealed class DrillTests : IDisposable
     [Theory]
     [InlineData("pause")]
     [InlineData("cut")]
-    public async Task A_leader_that_cannot_renew_stops_before_its_successor_begins_and_takes_part_again(string drill)
+    public async Task A_leader_that_cannot_renew_steps_down_before_the_failover_and_later_rejoins(string drill)
     {
         await using var first = await StartAsync("n1");
         await first.LeadsAsync();
         await using var second = await StartAsync("n2");
-        await Wait.UntilAsync(async () => (await second.ElectionAsync()).GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null, "it sees the leader");
+        await Wait.UntilAsync(async () => (await second.ElectionAsync()).GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null, "the second worker observes the leader");
         Assert.Equal(drill == "pause" ? 409 : 202, await second.PostAsync($"{Drills}/{drill}?for=1ms", Token));
 
         Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=6s", Token));
@@ -97,7 +97,7 @@ public sealed class DrillTests : IDisposable
         Assert.Equal(503, (await first.GetAsync("/leader")).Status);
         await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.EndsWith("reason=expired", StringComparison.Ordinal)), "the first reports the expiry");
         await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.Contains("NEW LEADER n2", StringComparison.Ordinal)), "the first sees the second lead");
-        await Wait.UntilAsync(async () => (await first.GetAsync("/health")).Status == 200, "it is well again");
+        await Wait.UntilAsync(async () => (await first.GetAsync("/health")).Status == 200, "the first worker is healthy again");
     }
 
     [Theory]
@@ -106,18 +106,18 @@ public sealed class DrillTests : IDisposable
     [InlineData("?for=301s", 400)]
     [InlineData("?for=0s", 400)]
     [InlineData("?for=soon", 400)]
-    public async Task A_drill_lasts_at_most_five_minutes(string query, int status)
+    public async Task A_pause_must_be_positive_and_at_most_five_minutes(string query, int status)
     {
         await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
         Assert.Equal(status, await worker.PostAsync($"{Drills}/pause{query}", Token));
     }
 
     [Fact]
-    public async Task A_kill_ends_the_process_without_a_resign()
+    public async Task Kill_terminates_the_process_without_resigning()
     {
         await using var worker = new WorkerProcess($"--node-id n1 --lock-dir \"{_folder.Path}\"", $"ELECTION_ADMIN_TOKEN={Token}");
         await worker.ListensAsync();
-        await Wait.UntilAsync(() => worker.BecameLeader, "it leads");
+        await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{worker.Address}{Drills}/kill");
         request.Headers.Authorization = new("Bearer", Token);

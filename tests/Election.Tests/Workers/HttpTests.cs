@@ -2,11 +2,11 @@ using System.Text.Json;
 
 namespace AspireElection.Workers;
 
-/// <summary>What a real worker answers over HTTP.</summary>
+/// <summary>Tests the HTTP responses of a running worker.</summary>
 public sealed class HttpTests
 {
     [Fact]
-    public async Task Election_and_page_tell_the_leader_and_the_members()
+    public async Task The_status_endpoints_report_the_leader_and_the_members()
     {
         using var folder = new LockFolder();
         await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s --priority 3");
@@ -46,7 +46,7 @@ public sealed class HttpTests
     }
 
     [Fact]
-    public async Task Jobs_are_the_same_on_every_node_and_say_why_they_are_skipped()
+    public async Task Any_node_reports_the_jobs_and_why_they_were_skipped()
     {
         using var folder = new LockFolder();
         await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s");
@@ -62,18 +62,18 @@ public sealed class HttpTests
     }
 
     [Fact]
-    public async Task A_worker_without_its_store_says_so_and_still_answers()
+    public async Task A_worker_with_an_unavailable_store_reports_the_outage_and_keeps_responding()
     {
         using var folder = new LockFolder();
         await using var worker = await WorkerInProcess.StartAsync($"--lock-dir \"{Path.Combine(folder.Path, new string('x', 300))}\" --lease-duration 100ms");
-        await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage lasts a lease");
+        await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
 
         var (_, health) = await worker.GetAsync("/health");
-        Assert.StartsWith("Unhealthy; the store file was not reached for ", health, StringComparison.Ordinal);
+        Assert.StartsWith("Unhealthy; the file store has been unavailable for ", health, StringComparison.Ordinal);
         Assert.Single(health.TrimEnd('\n').Split('\n'));
         var (status, jobs) = await worker.GetAsync("/jobs");
         Assert.Equal(503, status);
-        Assert.StartsWith("The store file cannot be read: ", jobs, StringComparison.Ordinal);
+        Assert.StartsWith("The file store cannot be read: ", jobs, StringComparison.Ordinal);
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
         Assert.Equal(200, (await worker.GetAsync("/alive")).Status);
     }

@@ -2,7 +2,7 @@ using AspireElection.Workers.Http;
 
 namespace AspireElection.Workers;
 
-/// <summary>The sentence on a worker's first page.</summary>
+/// <summary>Tests the sentence that a worker returns for <c>GET /</c>.</summary>
 public sealed class LeaderTextTests
 {
     [Theory]
@@ -10,7 +10,7 @@ public sealed class LeaderTextTests
     [InlineData("http://10.0.0.7:80", "I am a follower and the leader is on port 80")]
     [InlineData(null, "I am a follower and the leader is n2")]
     [InlineData("somewhere", "I am a follower and the leader is somewhere")]
-    public void A_follower_says_where_the_leader_is(string? address, string text) =>
+    public void A_follower_reports_the_port_address_or_ID_of_the_leader(string? address, string text) =>
         Assert.Equal(text, LeaderText.Of(Seen(new Leader("n2", "x", address, 5, default))));
 
     private static ElectionSnapshot Seen(Leader? leader) =>

@@ -1,6 +1,6 @@
 namespace AspireElection.Workers;
 
-/// <summary>A folder of one test, removed with it.</summary>
+/// <summary>A temporary folder for one test, which is deleted on disposal.</summary>
 internal sealed class LockFolder : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
@@ -10,7 +10,10 @@ internal sealed class LockFolder : IDisposable
     /// <summary>The environment variables that make this folder the temporary directory of a child process, on Unix and Windows.</summary>
     public string[] AsTempDirectory => [$"TMPDIR={Path}", $"TMP={Path}"];
 
-    /// <summary>A leader's hand-over note is written beside its end, and may come into the folder while that is being removed.</summary>
+    /// <summary>
+    /// Retries the deletion, because a leader writes its handover record in the background as it stops and may create a
+    /// file while the folder is being deleted.
+    /// </summary>
     public void Dispose()
     {
         Exception? last = null;

@@ -3,13 +3,13 @@ using AspireElection.Workers.Output;
 
 namespace AspireElection.Workers;
 
-/// <summary>The lines that drills and people read.</summary>
+/// <summary>Tests the format and delivery of event lines.</summary>
 public sealed class OutputTests
 {
     private static readonly DateTimeOffset At = new DateTimeOffset(2026, 3, 4, 6, 7, 8, TimeSpan.FromHours(1)).AddMicroseconds(123456);
 
     [Fact]
-    public void Event_lines_have_their_promised_form()
+    public void Event_lines_have_the_documented_format()
     {
         var text = new EventText("n1", colours: false);
         const string Time = "2026-03-04T05:07:08.123456Z";
@@ -22,14 +22,14 @@ public sealed class OutputTests
     }
 
     [Fact]
-    public void Colours_stand_around_a_line_and_never_in_it()
+    public void Color_codes_surround_a_line_without_changing_its_text()
     {
         var plain = new EventText("n1", colours: false).BecameLeader(At, 7);
         Assert.Equal($"\e[32m{plain}\e[0m", new EventText("n1", colours: true).BecameLeader(At, 7));
     }
 
     [Fact]
-    public void A_reader_that_does_not_read_holds_up_nobody()
+    public void A_blocked_output_stream_does_not_block_writers()
     {
         using var blocked = new BlockedStream();
         using (var lines = new LineWriter(blocked))
@@ -42,7 +42,7 @@ public sealed class OutputTests
     }
 
     [Fact]
-    public void The_end_writes_what_is_left()
+    public void Dispose_flushes_the_queued_lines()
     {
         using var output = new MemoryStream();
         using (var lines = new LineWriter(output))
@@ -55,7 +55,7 @@ public sealed class OutputTests
     }
 
     [Fact]
-    public void A_reader_that_is_gone_ends_nothing()
+    public void A_closed_output_stream_does_not_throw()
     {
         using var closed = new BlockedStream { Gone = true };
         using var lines = new LineWriter(closed);

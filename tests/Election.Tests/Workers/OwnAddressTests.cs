@@ -4,7 +4,7 @@ using AspireElection.AspNetCore;
 
 namespace AspireElection.Workers;
 
-/// <summary>Which address a node tells the others.</summary>
+/// <summary>Tests the address that a node advertises.</summary>
 public sealed class OwnAddressTests
 {
     [Theory]
@@ -12,7 +12,7 @@ public sealed class OwnAddressTests
     [InlineData("--address worker-1", "http://worker-1:PORT")]
     [InlineData("--address http://worker-1:81", "http://worker-1:81")]
     [InlineData("--address fd00::7", "http://[fd00::7]:PORT")]
-    public async Task The_leader_is_known_by_the_address_that_it_was_given(string flag, string address)
+    public async Task The_leader_advertises_its_configured_address(string flag, string address)
     {
         using var folder = new LockFolder();
         await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" {flag}");
@@ -21,7 +21,7 @@ public sealed class OwnAddressTests
     }
 
     [Fact]
-    public async Task A_node_that_listens_on_every_address_tells_that_of_its_host()
+    public async Task A_node_with_a_wildcard_binding_advertises_an_address_of_its_host()
     {
         using var folder = new LockFolder();
         await using var worker = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\"", "ASPNETCORE_HTTP_PORTS=0");
@@ -29,7 +29,7 @@ public sealed class OwnAddressTests
         Assert.Equal(worker.Http.BaseAddress!.Port, told.Port);
         var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(i => i.GetIPProperties().UnicastAddresses).Select(a => a.Address).ToList();
         Assert.Contains(IPAddress.Parse(told.Host), own);
-        // A machine without a network has loopback alone.
+        // A machine without a network has only loopback addresses.
         Assert.Equal(own.TrueForAll(a => IPAddress.IsLoopback(a) || a.IsIPv6LinkLocal), told.IsLoopback);
         Assert.Equal(told.IsLoopback, HostInterface.Address() is null);
     }

@@ -1,10 +1,10 @@
 namespace AspireElection.Workers;
 
-/// <summary>To whom a worker tells the details of an election.</summary>
+/// <summary>Tests the worker's protection against DNS rebinding.</summary>
 public sealed class OwnHostsTests
 {
     [Fact]
-    public async Task Only_who_asks_by_a_name_of_its_own_is_told_of_the_election()
+    public async Task Election_details_are_served_only_for_allowed_host_names()
     {
         await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1 --address node.example.net --hosts *.example.org");
         foreach (var own in new[] { "localhost:80", "127.0.0.1", "10.1.2.3:8080", "[::1]:80", "worker-1", "worker.dev.localhost", "node.example.net", "a.example.org" })
@@ -14,7 +14,7 @@ public sealed class OwnHostsTests
         {
             Assert.Equal((foreign, 400), (foreign, await AskAsync("/election", foreign)));
             Assert.Equal((foreign, 400), (foreign, await AskAsync("/jobs", foreign)));
-            // Load balancers ask by any name, and learn nothing more.
+            // Load balancers may use any host name, and /leader reveals no details.
             Assert.Equal((foreign, 200), (foreign, await AskAsync("/leader", foreign)));
         }
 

@@ -4,23 +4,23 @@ using System.Net.Sockets;
 
 namespace AspireElection.Workers;
 
-/// <summary>Workers as processes: flags, exit codes, signals.</summary>
+/// <summary>Tests the flags, exit codes and signal handling of worker processes.</summary>
 public sealed class ProcessTests
 {
     [Fact]
-    public async Task Wrong_settings_end_with_2_and_a_line_each()
+    public async Task Invalid_settings_exit_with_code_2_and_print_one_line_each()
     {
         await using var worker = new WorkerProcess("--store floppy --bogus 3", "NODE_PRIORITY=high");
         Assert.Equal(2, await worker.EndAsync());
         Assert.Empty(worker.Output);
         Assert.Equal(3, worker.Errors.Count);
-        Assert.StartsWith("--bogus is no flag; allowed: ", worker.Errors[0], StringComparison.Ordinal);
+        Assert.StartsWith("--bogus is not a known flag; allowed: ", worker.Errors[0], StringComparison.Ordinal);
         Assert.StartsWith("NODE_PRIORITY is 'high'; allowed: ", worker.Errors[1], StringComparison.Ordinal);
-        Assert.Equal("--store is 'floppy'; allowed in this version: redis, postgres, etcd, kubernetes, file, quorum, memory", worker.Errors[2]);
+        Assert.Equal("--store is 'floppy'; allowed: redis, postgres, etcd, kubernetes, file, quorum, memory", worker.Errors[2]);
     }
 
     [Fact]
-    public async Task A_folder_that_can_never_be_used_ends_the_start_with_2_and_one_line()
+    public async Task An_unusable_lock_directory_exits_with_code_2_and_prints_one_line()
     {
         using var folder = new LockFolder();
         var file = Path.Combine(folder.Path, "file");
@@ -33,7 +33,7 @@ public sealed class ProcessTests
     }
 
     [Fact]
-    public async Task Help_ends_with_0()
+    public async Task Help_exits_with_code_0()
     {
         await using var worker = new WorkerProcess("--help");
         Assert.Equal(0, await worker.EndAsync());
@@ -41,7 +41,7 @@ public sealed class ProcessTests
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_one_line_and_no_stack_trace()
+    public async Task A_port_in_use_is_reported_in_one_line_without_a_stack_trace()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -52,34 +52,35 @@ public sealed class ProcessTests
     }
 
     [Fact]
-    public async Task A_worker_takes_none_of_the_few_file_watchers_that_a_system_has()
+    public async Task A_worker_uses_no_inotify_instance()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has inotify.");
         await using var worker = new WorkerProcess("--store memory --node-id n1");
-        await Wait.UntilAsync(() => worker.BecameLeader, "it leads", within: WorkerProcess.StartTimeout);
+        await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads", within: WorkerProcess.StartTimeout);
         var open = new DirectoryInfo($"/proc/{worker.Id}/fd").EnumerateFiles().Select(f => f.LinkTarget ?? string.Empty).ToList();
         Assert.Contains(open, target => target.StartsWith("socket:", StringComparison.Ordinal));
         Assert.DoesNotContain("anon_inode:inotify", open);
     }
 
     [Fact, IntegrationTier]
-    public async Task A_worker_that_is_stopped_before_its_host_has_started_ends_in_order()
+    public async Task A_worker_that_is_stopped_before_its_host_has_started_exits_with_code_0()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Reads the threads of the worker from /proc.");
         using var folder = new LockFolder();
         var flags = $"--store quorum --peers a=http://127.0.0.1:{FreePorts.Next()} --data-dir \"{folder.Path}\"";
         await using var first = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
-        await Wait.UntilAsync(() => first.Address is not null, "it has the only peer", within: WorkerProcess.StartTimeout);
-        // It waits some seconds for a peer to be free, long before its host starts.
+        await Wait.UntilAsync(() => first.Address is not null, "the first worker has claimed the only peer", within: WorkerProcess.StartTimeout);
+        // The second worker waits several seconds for a free peer before it starts its host.
         await using var second = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
         using var process = Process.GetProcessById(second.Id);
         var (used, rests) = (TimeSpan.Zero, Stopwatch.StartNew());
-        await Wait.UntilAsync(() => Waits(), "its runtime hears signals, and it waits", within: WorkerProcess.StartTimeout);
+        await Wait.UntilAsync(() => Waits(), "the second worker handles signals and is idle", within: WorkerProcess.StartTimeout);
         second.Stop();
         Assert.Equal(0, await second.EndAsync());
         Assert.Empty(second.Errors);
 
-        // Between the first sign that signals are heard and the program's own answer to them it is busy starting.
+        // The runtime's signal thread appears before the application has registered its handlers. The process is busy
+        // during that interval, so also wait until it is idle.
         bool Waits()
         {
             process.Refresh();
@@ -97,25 +98,26 @@ public sealed class ProcessTests
             }
             catch (IOException)
             {
-                // It ended meanwhile.
+                // The thread has exited.
                 return string.Empty;
             }
         });
     }
 
     [Theory, IntegrationTier]
-    // With standard input closed as well the numbers are those of a pipe of the runtime's, that of output its writable end.
+    // If standard input is closed too, the runtime reuses the descriptors for a pipe, and descriptor 1 is its write
+    // end.
     [InlineData(">&-")]
     [InlineData("<&- >&-")]
     [InlineData("<&- >&- 2>&-")]
-    public async Task A_worker_whose_output_is_closed_leads_and_ends_as_any_other(string closed)
+    public async Task A_worker_with_closed_standard_streams_leads_and_exits_normally(string closed)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Depends on how the runtime allocates file descriptors on Linux.");
         var port = FreePorts.Next();
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         await using (var worker = Start($"--store memory --port {port}"))
         {
-            await Wait.UntilAsync(LeadsAsync, "it starts and leads", within: WorkerProcess.StartTimeout);
+            await Wait.UntilAsync(LeadsAsync, "the worker starts and leads", within: WorkerProcess.StartTimeout);
             worker.Stop();
             Assert.Equal(0, await worker.EndAsync());
             Assert.Empty(worker.Errors);
@@ -138,7 +140,7 @@ public sealed class ProcessTests
             }
             catch (HttpRequestException)
             {
-                // It does not listen yet.
+                // The worker is not listening yet.
                 return false;
             }
         }

@@ -5,20 +5,23 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Workers;
 
-/// <summary>How long a worker's process takes. Beside other tests a stopwatch would measure those.</summary>
+/// <summary>
+/// Measures the latency of a worker process. These tests run alone, because parallel tests would distort the timings.
+/// </summary>
 [FullTier]
 [Collection(AloneOnTheCores.Name)]
 public sealed class ProcessTimesTests
 {
-    /// <summary>Within which a new process answers its first request.</summary>
+    /// <summary>The time within which a new process must respond to its first request.</summary>
     private static readonly TimeSpan Promised = TimeSpan.FromMilliseconds(100);
 
     [Fact]
-    public async Task The_first_answer_of_a_process_is_as_quick_as_is_promised()
+    public async Task A_new_process_responds_to_its_first_request_within_100_ms()
     {
         using var http = new HttpClient();
         var took = new List<TimeSpan>();
-        // The first one is for this process's own compiler; of the others one is enough, because a busy machine is not the worker's fault.
+        // The first attempt warms up the test process. One fast attempt after that is enough, because slow ones may be
+        // caused by a busy machine.
         for (var worker = 0; worker < 10 && !took.Skip(1).Any(t => t < Promised); worker++)
         {
             await using var started = new WorkerProcess($"--store memory --node-id n{worker}");
@@ -28,14 +31,14 @@ public sealed class ProcessTimesTests
             took.Add(stopwatch.Elapsed);
         }
 
-        Assert.True(took.Skip(1).Min() < Promised, $"The first answers took {string.Join(", ", took)}.");
+        Assert.True(took.Skip(1).Min() < Promised, $"The first responses took {string.Join(", ", took)}.");
     }
 
     [Fact]
-    public async Task A_telemetry_endpoint_that_hangs_does_not_hold_up_the_end()
+    public async Task An_unresponsive_telemetry_endpoint_does_not_delay_shutdown()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no SIGTERM.");
-        // It takes connections and never answers.
+        // This endpoint accepts connections and never responds.
         using var hung = new TcpListener(IPAddress.Loopback, 0);
         hung.Start();
         await using var worker = new WorkerProcess(
@@ -43,10 +46,10 @@ public sealed class ProcessTimesTests
             $"OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:{((IPEndPoint)hung.LocalEndpoint).Port}",
             "OTEL_DOTNET_EXPERIMENTAL_OTLP_RETRY=in_memory");
         await worker.ListensAsync();
-        await Wait.UntilAsync(() => worker.BecameLeader, "it leads");
+        await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
         var stopwatch = Stopwatch.StartNew();
         worker.Stop();
         Assert.Equal(0, await worker.EndAsync());
-        Assert.True(stopwatch.Elapsed < TimeSpan.FromSeconds(5), $"It took {stopwatch.Elapsed}.");
+        Assert.True(stopwatch.Elapsed < TimeSpan.FromSeconds(5), $"Shutdown took {stopwatch.Elapsed}.");
     }
 }

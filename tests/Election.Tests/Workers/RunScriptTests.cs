@@ -3,7 +3,9 @@ using AspireElection.Tests.Mistakes;
 
 namespace AspireElection.Workers;
 
-/// <summary>What <c>./run</c> and <c>./test</c> refuse, and what they hand on to <c>dotnet</c>.</summary>
+/// <summary>
+/// Tests which arguments <c>./run</c> and <c>./test</c> reject, and which they pass to <c>dotnet</c>.
+/// </summary>
 [IntegrationTier]
 public sealed class RunScriptTests : IDisposable
 {
@@ -22,7 +24,7 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("run tricks", "'tricks' is no command of ./run and belongs to no flag: see ./run --help")]
     [InlineData("test --onyl Election.Tests", "--onyl is no flag of ./test: see ./test --help")]
     [InlineData("test --filter", "--filter needs a value: see ./test --help")]
-    public async Task A_wrong_word_is_refused_at_once_in_one_line(string command, string says)
+    public async Task An_invalid_argument_is_rejected_with_a_one_line_error(string command, string says)
     {
         var (code, output, errors) = await RunAsync(command);
         Assert.Equal(2, code);
@@ -40,7 +42,7 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("test --only Stores.Tests --filter Name=A", "dotnet test tests/Stores.Tests --filter Name=A")]
     [InlineData("test integration --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --no-build --blame-hang-timeout 9m --blame-hang-dump-type none --filter (Name=A)&Run=integration&Run!=all")]
     [InlineData("test all --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- xUnit.MaxParallelThreads=2")]
-    public async Task What_is_right_is_handed_on(string command, string told)
+    public async Task Valid_arguments_are_passed_to_dotnet(string command, string told)
     {
         var (code, output, errors) = await RunAsync(command);
         Assert.Equal((0, ""), (code, string.Join('\n', errors)));
@@ -50,7 +52,7 @@ public sealed class RunScriptTests : IDisposable
     [Theory]
     [InlineData("run", "./run [--store ")]
     [InlineData("test", "./test [--only ")]
-    public async Task Help_needs_no_home_folder(string script, string begin)
+    public async Task Help_works_without_a_home_directory(string script, string begin)
     {
         var info = new ProcessStartInfo(Path.Combine(SourceFolder.Root, script), "--help");
         info.Environment.Remove("HOME");
@@ -60,10 +62,11 @@ public sealed class RunScriptTests : IDisposable
         Assert.StartsWith(begin, run.Output[0], StringComparison.Ordinal);
     }
 
-    /// <summary>Nothing is built by it, whatever it does: its dotnet only says what it was told.</summary>
+    /// <summary>Runs a script with a stub <c>dotnet</c> that only echoes its arguments, so nothing is built.</summary>
     private async Task<(int Code, IReadOnlyList<string> Output, IReadOnlyList<string> Errors)> RunAsync(string command)
     {
-        // By a shell: a process that a test beside this one starts would inherit a file that is being written, and that cannot be run.
+        // A shell writes the stub. If this process wrote it, a child process of a parallel test could inherit the open
+        // handle, and a file that is open for writing cannot be executed.
         const string Tool = "printf '#!/bin/sh\\necho \"dotnet $*\"\\n' > \"$1\" && chmod u+rx \"$1\"";
         using (var written = Process.Start("/bin/sh", ["-c", Tool, "sh", Path.Combine(_tools, "dotnet")]))
             await written.WaitForExitAsync();

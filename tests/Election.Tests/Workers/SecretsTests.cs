@@ -6,7 +6,9 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers;
 
-/// <summary>A log line, an exception or a debugger's window makes text of what it is given: no secret may be in it.</summary>
+/// <summary>
+/// Logs, exceptions and debuggers call <c>ToString</c> on settings objects, so the result must never contain a secret.
+/// </summary>
 public sealed class SecretsTests
 {
     private const string Secret = "geheim1234567890";
@@ -28,14 +30,14 @@ public sealed class SecretsTests
     public static TheoryData<string> Variables => [.. SettingsTable.All.Where(s => s.Secret).Select(s => s.Variable)];
 
     [Fact]
-    public void The_text_of_no_setting_of_a_worker_shows_one()
+    public void ToString_of_worker_settings_contains_no_secret()
     {
         var settings = SettingsReader.Read([], Given.GetValueOrDefault, _ => null).Settings!;
         ShowsNone([settings, settings.Quorum!.ToOptions("a"), GivenValues.Read(SettingsTable.All, [], Given.GetValueOrDefault, _ => null, [])]);
     }
 
     [Fact]
-    public void The_text_of_no_setting_of_the_dashboard_shows_one()
+    public void ToString_of_election_page_settings_contains_no_secret()
     {
         List<string> problems = [];
         var settings = DashboardSettings.Read([], Given.GetValueOrDefault, problems);
@@ -45,7 +47,7 @@ public sealed class SecretsTests
 
     [Theory]
     [MemberData(nameof(Variables))]
-    public void No_problem_shows_one(string variable)
+    public void Validation_errors_contain_no_secret(string variable)
     {
         foreach (var wrong in (string[])["geheim", $"{Secret} ", $"geheim://{Secret}"])
         {
@@ -54,7 +56,9 @@ public sealed class SecretsTests
         }
     }
 
-    /// <summary>Goes through all objects of this solution that are reachable, and asks each for its text.</summary>
+    /// <summary>
+    /// Walks all reachable objects of this solution's types and checks the result of <c>ToString</c> on each.
+    /// </summary>
     private static void ShowsNone(IEnumerable<object> roots)
     {
         var (known, ahead) = (new HashSet<object>(ReferenceEqualityComparer.Instance), new Stack<object>(roots));
@@ -71,7 +75,7 @@ public sealed class SecretsTests
                 ahead.Push(item!);
         }
 
-        // Else nothing was looked at.
+        // If no object held a secret, the walk proved nothing.
         Assert.NotEmpty(holders);
     }
 

@@ -2,7 +2,7 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers;
 
-/// <summary>What a worker is told, and in which words it refuses.</summary>
+/// <summary>Tests how the worker parses its settings, and the error messages for invalid ones.</summary>
 public sealed class SettingsTests
 {
     private const string Names = "1 to 128 characters of A-Z a-z 0-9 . _ -";
@@ -29,36 +29,36 @@ public sealed class SettingsTests
         { "--drain-limit soon", $"--drain-limit is 'soon'; allowed: {Durations}" },
         { "--observer yes", "--observer is 'yes'; allowed: true or false" },
         { "--status-line 1", "--status-line is '1'; allowed: true or false" },
-        { "--port 65536", "--port is '65536'; allowed: 0 to 65535, 0 for any free one" },
-        { "--urls https://127.0.0.1:1", "--urls is 'https://127.0.0.1:1'; allowed: http://ADDRESS:PORT, several separated by ';'" },
-        { "--urls http://example.org:80", "--urls is 'http://example.org:80'; allowed: http://ADDRESS:PORT, several separated by ';'" },
-        { "--urls http://127.0.0.1:80/x", "--urls is 'http://127.0.0.1:80/x'; allowed: http://ADDRESS:PORT, several separated by ';'" },
-        { "--port 1 --urls http://127.0.0.1:2", "--port is '1' together with --urls; allowed: one of them" },
+        { "--port 65536", "--port is '65536'; allowed: 0 to 65535, where 0 selects a free port" },
+        { "--urls https://127.0.0.1:1", "--urls is 'https://127.0.0.1:1'; allowed: http://ADDRESS:PORT, or a list separated by ';'" },
+        { "--urls http://example.org:80", "--urls is 'http://example.org:80'; allowed: http://ADDRESS:PORT, or a list separated by ';'" },
+        { "--urls http://127.0.0.1:80/x", "--urls is 'http://127.0.0.1:80/x'; allowed: http://ADDRESS:PORT, or a list separated by ';'" },
+        { "--port 1 --urls http://127.0.0.1:2", "--port is '1' together with --urls; specify only one of them" },
         { "--address 0.0.0.0", "--address is '0.0.0.0'; allowed: host, host:port or http://host:port, such as 10.0.0.7" },
         { "--address https://a", "--address is 'https://a'; allowed: host, host:port or http://host:port, such as 10.0.0.7" },
         { "--address http://a/b", "--address is 'http://a/b'; allowed: host, host:port or http://host:port, such as 10.0.0.7" },
         { "--address a:0", "--address is 'a:0'; allowed: host, host:port or http://host:port, such as 10.0.0.7" },
-        { "--store mongo", $"--store is 'mongo'; allowed in this version: {Stores}" },
-        { "--store etcd", "--store is 'etcd' without its address; allowed: with ConnectionStrings__etcd, such as http://localhost:2379" },
-        { "--store redis", "--store is 'redis' without its address; allowed: with ConnectionStrings__redis, such as localhost:6379" },
-        { "--store postgres", "--store is 'postgres' without its address; allowed: with DATABASE_URL or ConnectionStrings__postgres" },
-        { "--peers a=http://h:1,a=http://h:2", "--peers is 'a=http://h:1,a=http://h:2'; allowed: id=http://host:port items, comma separated, each id and each address once" },
-        { "--peers a=http://h:1,b=http://H:1/", "--peers is 'a=http://h:1,b=http://H:1/'; allowed: id=http://host:port items, comma separated, each id and each address once" },
-        { "--peers a=http://h:1 --initial-leader b", "--initial-leader is 'b'; allowed: ids of --peers, comma separated" },
-        { "--store quorum --peers host=http://127.0.0.1:1 --node-id host", "ELECTION_CLUSTER_KEY is not given; allowed with --store quorum: a secret of at least 16 characters, the same on every node" },
-        { "--peers a=http://h:1/x", "--peers is 'a=http://h:1/x'; allowed: id=http://host:port items, comma separated, each id and each address once" },
-        { "--peers a=https://h:1", "--peers is 'a=https://h:1'; allowed: id=http://host:port items, comma separated, each id and each address once" },
-        { "--priority 1 --priority=2", "--priority is given twice, again as '2'; allowed: once" },
-        { "--priority 1 --priority", "--priority is given twice; allowed: once" },
-        { "--peers a=http://h:1 --peers a=http://u:geheim@h:2", "--peers is given twice; allowed: once" },
-        { "--priority --store file", "--priority has no value; allowed: a whole number, higher is preferred" },
-        { "--priority", "--priority has no value; allowed: a whole number, higher is preferred" },
-        { "--priority=", "--priority is empty; allowed: a whole number, higher is preferred" },
+        { "--store mongo", $"--store is 'mongo'; allowed: {Stores}" },
+        { "--store etcd", "--store is 'etcd' but there is no connection string; set ConnectionStrings__etcd, for example to http://localhost:2379" },
+        { "--store redis", "--store is 'redis' but there is no connection string; set ConnectionStrings__redis, for example to localhost:6379" },
+        { "--store postgres", "--store is 'postgres' but there is no connection string; set DATABASE_URL or ConnectionStrings__postgres" },
+        { "--peers a=http://h:1,a=http://h:2", "--peers is 'a=http://h:1,a=http://h:2'; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses" },
+        { "--peers a=http://h:1,b=http://H:1/", "--peers is 'a=http://h:1,b=http://H:1/'; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses" },
+        { "--peers a=http://h:1 --initial-leader b", "--initial-leader is 'b'; allowed: comma-separated IDs from --peers" },
+        { "--store quorum --peers host=http://127.0.0.1:1 --node-id host", "ELECTION_CLUSTER_KEY is required with --store quorum; allowed: a secret of at least 16 characters, the same on every node" },
+        { "--peers a=http://h:1/x", "--peers is 'a=http://h:1/x'; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses" },
+        { "--peers a=https://h:1", "--peers is 'a=https://h:1'; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses" },
+        { "--priority 1 --priority=2", "--priority is specified twice, the second time as '2'; specify it only once" },
+        { "--priority 1 --priority", "--priority is specified twice; specify it only once" },
+        { "--peers a=http://h:1 --peers a=http://u:geheim@h:2", "--peers is specified twice; specify it only once" },
+        { "--priority --store file", "--priority has no value; expected: an integer; the node with the highest priority becomes the leader" },
+        { "--priority", "--priority has no value; expected: an integer; the node with the highest priority becomes the leader" },
+        { "--priority=", "--priority is empty; expected: an integer; the node with the highest priority becomes the leader" },
     };
 
     [Theory]
     [MemberData(nameof(WrongFlags))]
-    public void A_wrong_flag_is_named_with_its_value_and_with_what_is_allowed(string flags, string line) =>
+    public void An_invalid_flag_is_reported_with_its_value_and_the_allowed_values(string flags, string line) =>
         Assert.Equal([line], Read(flags).Problems);
 
     [Theory]
@@ -67,20 +67,20 @@ public sealed class SettingsTests
     [InlineData("--nope=3")]
     [InlineData("nope")]
     [InlineData("-x")]
-    public void An_unknown_flag_is_a_wrong_value(string flags) =>
-        Assert.StartsWith($"{flags.Split(' ', '=')[0]} is no flag; allowed: --store --node-id ", Assert.Single(Read(flags).Problems), StringComparison.Ordinal);
+    public void An_unknown_flag_is_rejected(string flags) =>
+        Assert.StartsWith($"{flags.Split(' ', '=')[0]} is not a known flag; allowed: --store --node-id ", Assert.Single(Read(flags).Problems), StringComparison.Ordinal);
 
     [Fact]
-    public void A_wrong_variable_is_named_as_the_user_knows_it() => Assert.Equal(
+    public void An_invalid_variable_is_reported_under_its_variable_name() => Assert.Equal(
         ["NODE_PRIORITY is 'x'; allowed: a whole number from -2147483648 to 2147483647", "LOCK_NAME is 'a b'; allowed: " + Names],
         Read("", ("NODE_PRIORITY", "x"), ("LOCK_NAME", "a b")).Problems);
 
     [Fact]
-    public void Two_addresses_need_a_choice()
+    public void Connection_strings_for_two_stores_require_the_store_flag()
     {
         var addresses = new[] { ("ConnectionStrings__redis", "localhost:6379"), ("DATABASE_URL", "postgres://localhost/db") };
         Assert.Equal(
-            [$"--store is not given, and there are ConnectionStrings__redis and DATABASE_URL; allowed: one of {Stores}"],
+            [$"--store is required because ConnectionStrings__redis and DATABASE_URL are set; allowed: one of {Stores}"],
             Read("", addresses).Problems);
         var chosen = Read("--store file", addresses).Settings!;
         Assert.Equal("file", chosen.Store.Kind);
@@ -93,7 +93,7 @@ public sealed class SettingsTests
     [InlineData("ConnectionStrings__redis", "localhost:6379", "redis")]
     [InlineData("ConnectionStrings__postgres", "Host=localhost;Username=u", "postgres")]
     [InlineData("DATABASE_URL", "postgres://u@localhost/db", "postgres")]
-    public void The_one_address_chooses_the_store(string variable, string value, string store) =>
+    public void A_single_connection_string_selects_its_store(string variable, string value, string store) =>
         Assert.Equal(store, Read("", (variable, value)).Settings!.Store.Kind);
 
     [Theory]
@@ -103,7 +103,7 @@ public sealed class SettingsTests
     [InlineData("ConnectionStrings__redis", "host:6379,password=geheim1234567890,colour=red")]
     [InlineData("ELECTION_ADMIN_TOKEN", "geheim123456789")]
     [InlineData("ELECTION_CLUSTER_KEY", "geheim123456789")]
-    public void A_wrong_secret_is_named_and_not_shown(string variable, string value)
+    public void An_invalid_secret_is_reported_without_its_value(string variable, string value)
     {
         var line = Assert.Single(Read("", (variable, value)).Problems);
         Assert.StartsWith(variable, line, StringComparison.Ordinal);
@@ -114,15 +114,15 @@ public sealed class SettingsTests
     [InlineData(" 0123456789abcdef")]
     [InlineData("0123456789abcdef ")]
     [InlineData("0123456789abcdef\r")]
-    public void A_token_that_no_header_can_carry_is_a_wrong_value(string token) => Assert.Equal(
-        ["ELECTION_ADMIN_TOKEN begins or ends with a blank; allowed: blanks only within"], Read("", ("ELECTION_ADMIN_TOKEN", token)).Problems);
+    public void An_admin_token_with_leading_or_trailing_whitespace_is_rejected(string token) => Assert.Equal(
+        ["ELECTION_ADMIN_TOKEN has leading or trailing whitespace; remove it"], Read("", ("ELECTION_ADMIN_TOKEN", token)).Problems);
 
     [Fact]
-    public void A_token_may_have_blanks_within() =>
+    public void An_admin_token_may_contain_inner_spaces() =>
         Assert.Equal("0123456789 abcdef", Read("", ("ELECTION_ADMIN_TOKEN", "0123456789 abcdef")).Settings!.AdminToken);
 
     [Fact]
-    public void Flags_win_over_the_environment_and_that_over_appsettings()
+    public void Flags_override_environment_variables_which_override_appsettings()
     {
         Assert.Equal(3, Priority("--priority 3", "2", "1"));
         Assert.Equal(2, Priority("", "2", "1"));
@@ -136,7 +136,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void Negative_numbers_are_values_and_no_flags() => Assert.Equal(-5, Read("--priority -5").Settings!.Election.Priority);
+    public void A_negative_number_is_parsed_as_a_value_and_not_as_a_flag() => Assert.Equal(-5, Read("--priority -5").Settings!.Election.Priority);
 
     [Theory]
     [InlineData("500ms", 500)]
@@ -146,7 +146,7 @@ public sealed class SettingsTests
     [InlineData("01:02:03", 3_723_000)]
     [InlineData("24:00:00", 86_400_000)]
     [InlineData("1440m", 86_400_000)]
-    public void Durations_have_these_forms(string text, int milliseconds) =>
+    public void Durations_are_parsed_in_all_supported_formats(string text, int milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), Read($"--lease-duration {text}").Settings!.Election.LeaseDuration);
 
     [Theory]
@@ -157,14 +157,14 @@ public sealed class SettingsTests
     [InlineData("--urls http://localhost:0", "", "http://127.0.0.1:0")]
     [InlineData("--port 81", "http://127.0.0.1:82", "http://127.0.0.1:81")]
     [InlineData("", "http://127.0.0.1:82;http://[::1]:83", "http://127.0.0.1:82;http://[::1]:83")]
-    public void Http_listens_where_it_is_told(string flags, string variable, string urls) =>
+    public void The_listen_URLs_come_from_the_port_and_URL_settings(string flags, string variable, string urls) =>
         Assert.Equal(urls, Read(flags, ("ASPNETCORE_URLS", variable)).Settings!.Urls);
 
-    // What is overruled is not looked at, like a variable under a flag: such a PORT is what an older Docker link leaves behind.
+    // An overridden value is not validated. Legacy Docker links set PORT to a tcp:// URL.
     [Theory]
     [InlineData("81")]
     [InlineData("tcp://10.0.0.1:80")]
-    public void An_inherited_port_does_not_win_over_the_address_that_aspire_gives(string port) =>
+    public void An_inherited_PORT_does_not_override_ASPNETCORE_URLS(string port) =>
         Assert.Equal("http://127.0.0.1:82", Read("", ("PORT", port), ("ASPNETCORE_URLS", "http://127.0.0.1:82")).Settings!.Urls);
 
     [Theory]
@@ -174,9 +174,9 @@ public sealed class SettingsTests
     [InlineData("8080", "", "PORT=83", "http://*:8080", "ASPNETCORE_HTTP_PORTS")]
     [InlineData("8080", "--urls http://127.0.0.1:84", "", "http://127.0.0.1:84", "--urls")]
     [InlineData("8080", "--port 85", "", "http://127.0.0.1:85", "--port")]
-    // What is overruled is not looked at.
+    // An overridden value is not validated.
     [InlineData("none", "--port 85", "", "http://127.0.0.1:85", "--port")]
-    public void The_ports_of_an_image_are_heeded_where_no_address_is_given(string ports, string flags, string variable, string urls, string source)
+    public void ASPNETCORE_HTTP_PORTS_applies_unless_a_URL_or_the_port_flag_is_set(string ports, string flags, string variable, string urls, string source)
     {
         var settings = Read(flags, ("ASPNETCORE_HTTP_PORTS", ports), (variable.Split('=')[0], variable.Split('=')[^1])).Settings!;
         Assert.Equal((urls, source), (settings.Urls, settings.UrlsSource));
@@ -186,11 +186,11 @@ public sealed class SettingsTests
     [InlineData("x")]
     [InlineData("80;65536")]
     [InlineData(";")]
-    public void A_wrong_port_of_an_image_is_named(string ports) => Assert.Equal(
-        [$"ASPNETCORE_HTTP_PORTS is '{ports}'; allowed: 0 to 65535, several separated by ';'"], Read("", ("ASPNETCORE_HTTP_PORTS", ports)).Problems);
+    public void An_invalid_ASPNETCORE_HTTP_PORTS_is_reported(string ports) => Assert.Equal(
+        [$"ASPNETCORE_HTTP_PORTS is '{ports}'; allowed: 0 to 65535, or a list separated by ';'"], Read("", ("ASPNETCORE_HTTP_PORTS", ports)).Problems);
 
     [Fact]
-    public void A_peer_listens_where_the_list_says_whatever_port_its_image_has()
+    public void The_peer_list_overrides_ASPNETCORE_HTTP_PORTS()
     {
         var settings = Read(
             "--store quorum --peers a=http://peer-a:7101,b=http://peer-b:7102 --node-id a",
@@ -207,7 +207,7 @@ public sealed class SettingsTests
     [InlineData("http://worker-1:82/", "worker-1", 82)]
     [InlineData("fd00::80", "[fd00::80]", null)]
     [InlineData("[fd00::7]:80", "[fd00::7]", 80)]
-    public void A_node_is_told_its_address_with_or_without_a_port(string given, string host, int? port) =>
+    public void The_advertised_address_is_parsed_with_or_without_a_port(string given, string host, int? port) =>
         Assert.Equal(new AnnouncedAddress(host, port), Read("", ("NODE_ADDRESS", given)).Settings!.Address);
 
     [Theory]
@@ -217,7 +217,7 @@ public sealed class SettingsTests
     [InlineData("worker", "", "HOST")]
     [InlineData("worker", "service.instance.id=", "HOST")]
     [InlineData("worker", "service.instance.id=a%2Fb", "HOST")]
-    public void A_node_without_a_name_is_called_as_its_replica_in_the_Aspire_dashboard_else_as_the_host(string service, string attributes, string node)
+    public void The_default_node_ID_is_the_Aspire_replica_name_or_else_the_host_name(string service, string attributes, string node)
     {
         (string, string)[] environment = [("OTEL_SERVICE_NAME", service), ("OTEL_RESOURCE_ATTRIBUTES", attributes)];
         Assert.Equal(node.Replace("HOST", Environment.MachineName, StringComparison.Ordinal), Read("", environment).Settings!.Election.NodeId);
@@ -225,18 +225,18 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void A_node_in_a_pod_is_called_after_it_and_says_where_it_is()
+    public void In_a_pod_the_node_ID_is_the_pod_name_and_the_location_is_its_namespace_and_node()
     {
         var pod = new Dictionary<string, string> { ["POD_NAME"] = "worker-7d9-x", ["POD_NAMESPACE"] = "shop", ["NODE_NAME"] = "machine-3" };
         Assert.Equal("worker-7d9-x", Read("", [.. pod.Select(v => (v.Key, v.Value))]).Settings!.Election.NodeId);
-        // Others than Kubernetes have such variables, too.
+        // These variables also occur outside Kubernetes, so they alone are not enough.
         Assert.Null(DefaultNodeId.PlaceOf(pod.GetValueOrDefault));
         pod["KUBERNETES_SERVICE_HOST"] = "10.0.0.1";
         Assert.Equal("shop.machine-3", DefaultNodeId.PlaceOf(pod.GetValueOrDefault));
     }
 
     [Fact]
-    public void A_kubeconfig_that_cannot_be_read_is_named()
+    public void An_unreadable_kubeconfig_is_reported_with_its_path()
     {
         var problem = Assert.Single(Read("--store kubernetes --kubeconfig /no/such/file").Problems);
         Assert.StartsWith("--kubeconfig is '/no/such/file': no Kubernetes is known here (", problem);
@@ -244,11 +244,11 @@ public sealed class SettingsTests
     }
 
     [Theory]
-    [InlineData("--node-id d", "--node-id is 'd'; allowed: one of the peers, a, b")]
-    [InlineData("--node-id a --port 7109", "--port is '7109'; allowed: port 7101, that of a in --peers, or leave it out", "http://127.0.0.1:7101")]
-    [InlineData("--node-id a --port 7109", "--port is '7109'; allowed: port 7101, that of a in --peers, or leave it out")]
-    [InlineData("--node-id a --urls http://127.0.0.1:7102", "--urls is 'http://127.0.0.1:7102'; allowed: port 7101, that of a in --peers, or leave it out")]
-    public void A_peer_is_one_of_the_list_and_listens_where_the_list_says(string flags, string line, string urls = "") => Assert.Equal([line], Read(
+    [InlineData("--node-id d", "--node-id is 'd'; allowed: one of the peer IDs a, b")]
+    [InlineData("--node-id a --port 7109", "--port is '7109'; omit it or use port 7101, which --peers assigns to a", "http://127.0.0.1:7101")]
+    [InlineData("--node-id a --port 7109", "--port is '7109'; omit it or use port 7101, which --peers assigns to a")]
+    [InlineData("--node-id a --urls http://127.0.0.1:7102", "--urls is 'http://127.0.0.1:7102'; omit it or use port 7101, which --peers assigns to a")]
+    public void A_node_ID_or_port_that_contradicts_the_peer_list_is_rejected(string flags, string line, string urls = "") => Assert.Equal([line], Read(
         $"--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102 {flags}",
         ("ELECTION_CLUSTER_KEY", "0123456789abcdef"), ("ASPNETCORE_URLS", urls)).Problems);
 
@@ -257,7 +257,7 @@ public sealed class SettingsTests
     [InlineData("--node-id b --port 7102", "b", "http://127.0.0.1:7102", false)]
     [InlineData("--node-id c", "c", "http://*:7103", false)]
     [InlineData("", null, "http://127.0.0.1:0", true)]
-    public void A_peer_without_an_address_listens_on_its_own_and_one_without_a_name_takes_a_free_one(string flags, string? node, string urls, bool claims)
+    public void A_named_peer_listens_on_its_listed_address_and_an_unnamed_one_claims_a_free_peer(string flags, string? node, string urls, bool claims)
     {
         var settings = Read(
             $"--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102,c=http://peer-c:7103 --initial-leader a,b {flags}",
@@ -270,7 +270,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void Help_names_every_setting()
+    public void Help_lists_every_setting()
     {
         Assert.True(Read("--help --nope").Help);
         Assert.All(SettingsTable.All, s => Assert.Contains(s.Flag ?? s.Variable, SettingsTable.Help(), StringComparison.Ordinal));

@@ -4,12 +4,12 @@ using AspireElection.Tests.Core;
 
 namespace AspireElection.Workers;
 
-/// <summary>Which requests to a worker are among its traces.</summary>
+/// <summary>Tests which requests to a worker are traced.</summary>
 [Collection(ProcessWideListeners.Name)]
 public sealed class TracesTests
 {
     [Fact]
-    public async Task Who_only_looks_leaves_no_trace_and_other_requests_have_a_name()
+    public async Task Probes_and_status_requests_are_not_traced_and_other_requests_are_named_by_path()
     {
         var seen = new ConcurrentBag<Activity>();
         using var listener = Spans.Listen(seen.Add, "Microsoft.AspNetCore");
@@ -19,7 +19,7 @@ public sealed class TracesTests
         foreach (var path in new[] { "/election", "/leader", "/health", "/alive", "/jobs" })
             await worker.GetAsync(path);
 
-        // A request ends a moment after its answer.
+        // A request's activity stops shortly after the response is sent.
         await Wait.UntilAsync(() => Own().Select(Path).Distinct().Count() == 5, "all requests have ended");
         Assert.Equal(["/jobs"], Own().Where(a => a.Recorded).Select(Path).Distinct());
         Assert.Contains("/jobs", Own().First(a => a.Recorded).DisplayName, StringComparison.Ordinal);

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AspireElection.Workers;
 
-/// <summary>A real worker inside the test's process, on a free port.</summary>
+/// <summary>Runs a real worker in the test process, on a free port.</summary>
 internal sealed class WorkerInProcess : IAsyncDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
@@ -29,7 +29,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
 
     public IServiceProvider Services => _app.Services;
 
-    /// <summary>Starts a worker by flags and variables (<c>NAME=value</c>).</summary>
+    /// <summary>Starts a worker with the specified flags and environment variables (<c>NAME=value</c>).</summary>
     public static async Task<WorkerInProcess> StartAsync(string flags, params string[] variables)
     {
         var environment = variables.ToDictionary(v => v.Split('=', 2)[0], v => v.Split('=', 2)[1]);
@@ -38,12 +38,12 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         Assert.Empty(problems);
         var worker = new WorkerInProcess(settings!);
         await worker._app.StartAsync();
-        // Where it listens, which is not always what it tells others.
+        // Use the bound port, because the advertised address may be different.
         worker.Http.BaseAddress = new Uri($"http://127.0.0.1:{BindingAddress.Parse(worker._app.Urls.First()).Port}");
         return worker;
     }
 
-    /// <summary>Starts one and waits until it leads.</summary>
+    /// <summary>Starts a worker and waits until it is the leader.</summary>
     public static async Task<WorkerInProcess> LeaderAsync(string flags, params string[] variables)
     {
         var worker = await StartAsync(flags, variables);
@@ -65,7 +65,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         return parsed.RootElement.Clone();
     }
 
-    /// <summary>What it says of its first election.</summary>
+    /// <summary>Returns the first election in the response to <c>GET /election</c>.</summary>
     public async Task<JsonElement> ElectionAsync() => (await JsonAsync("/election"))[0];
 
     public async Task<JsonElement> JobAsync(string job) => (await JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);
@@ -88,7 +88,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         return (int)answer.StatusCode;
     }
 
-    public Task LeadsAsync() => Wait.UntilAsync(async () => (await GetAsync("/leader")).Status == 200, "it leads");
+    public Task LeadsAsync() => Wait.UntilAsync(async () => (await GetAsync("/leader")).Status == 200, "the worker leads");
 
     public Task StopAsync() => _app.StopAsync();
 
@@ -106,7 +106,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         [.. flags.Split('"').SelectMany((part, index) => index % 2 == 1 ? [part] : part.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
 }
 
-/// <summary>Standard output as a test sees it.</summary>
+/// <summary>A stream that captures a worker's standard output as lines.</summary>
 internal sealed class RememberedLines : MemoryStream
 {
     private readonly ConcurrentQueue<string> _lines = new();

@@ -5,7 +5,7 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers;
 
-/// <summary>A worker as a process of its own, started as a user would.</summary>
+/// <summary>Runs a worker as a separate process, as a user would.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
     /// <summary>The timeout for a wait that includes the start of a process, which takes many seconds on saturated cores.</summary>
@@ -20,13 +20,16 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private readonly Process _process;
     private readonly Action<string>? _heard;
 
-    /// <summary>Starts a worker by flags and variables (<c>NAME=value</c>).</summary>
+    /// <summary>Starts a worker with the specified flags and environment variables (<c>NAME=value</c>).</summary>
     public WorkerProcess(string flags, params string[] variables)
         : this(StartInfo("Workers", flags), variables)
     {
     }
 
-    /// <summary>Starts a program that prints what a worker prints; <paramref name="heard"/> is given each line at once.</summary>
+    /// <summary>
+    /// Starts any process that prints a worker's event lines, and calls <paramref name="heard"/> for each line of
+    /// standard output as it arrives.
+    /// </summary>
     public WorkerProcess(ProcessStartInfo info, IEnumerable<string> variables, Action<string>? heard = null)
     {
         _heard = heard;
@@ -59,7 +62,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     public IReadOnlyList<string> Errors => [.. _errors];
 
-    /// <summary>Where it listens; null until it says so.</summary>
+    /// <summary>The address that the worker listens on, or null until it has printed it.</summary>
     public string? Address => Output.FirstOrDefault(l => l.Contains(Listening, StringComparison.Ordinal)) is { } line
         ? line[line.IndexOf(Listening, StringComparison.Ordinal)..].Split(' ')[0]
         : null;
@@ -79,10 +82,13 @@ internal sealed class WorkerProcess : IAsyncDisposable
         return info;
     }
 
-    /// <summary>Waits for the start alone, which on a busy machine takes longer than an election is given.</summary>
+    /// <summary>
+    /// Waits until the worker is listening. On a busy machine, startup takes longer than the timeouts that tests allow
+    /// for an election.
+    /// </summary>
     public async Task ListensAsync()
     {
-        await Wait.UntilAsync(() => Address is not null || HasEnded, "it listens", within: StartTimeout);
+        await Wait.UntilAsync(() => Address is not null || HasEnded, "the worker is listening", within: StartTimeout);
         Assert.False(HasEnded, string.Join('\n', Errors));
     }
 

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace AspireElection.ServiceDefaults.Stores;
 
-/// <summary>The forms in which people have the address of a database at hand.</summary>
+/// <summary>Tests the parsing of PostgreSQL URIs, libpq keyword strings and Npgsql connection strings.</summary>
 public sealed class DatabaseUrlTests
 {
     [Theory]
@@ -11,7 +11,7 @@ public sealed class DatabaseUrlTests
     [InlineData("host=db.example port=6543 user=u password='p@s/s' dbname='my db' sslmode=verify-full application_name=x")]
     [InlineData(@"host = db.example port=6543 user=u password=p@s/s dbname=my\ db sslmode=verify-full application_name=x")]
     [InlineData("Host=db.example;Port=6543;Username=u;Password=p@s/s;Database=my db;SSL Mode=VerifyFull;Application Name=x")]
-    public void Every_form_means_the_same(string text)
+    public void All_formats_produce_the_same_settings(string text)
     {
         var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
         Assert.Equal("db.example", settings.Host);
@@ -31,18 +31,18 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://a:1,b:2/db", "a:1,b:2", 5432)]
     [InlineData("host=h", "h", 5432)]
     [InlineData("Host=h;User ID=u", "h", 5432)]
-    public void Hosts_are_found(string text, string host, int port)
+    public void The_host_and_port_are_parsed_from_each_format(string text, string host, int port)
     {
         var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
         Assert.Equal(host, settings.Host);
         Assert.Equal(port, settings.Port);
     }
 
-    // What hosts of databases and libpq's own tools add to an address.
+    // Hosting providers and libpq tools add these parameters to connection strings.
     [Theory]
     [InlineData("postgres://u@h/db?sslmode=require&channel_binding=require&gssencmode=disable&sslnegotiation=direct&keepalives=1&keepalives_idle=30")]
     [InlineData("keepalives=1 keepalives_interval=10 keepalives_count=3 tcp_user_timeout=5000 host=h user=u dbname=db sslmode=require channel_binding=require gssencmode=disable sslnegotiation=direct")]
-    public void Words_of_libpq_are_taken_over_and_its_keep_alives_are_the_stores_own_affair(string text)
+    public void Libpq_parameters_are_translated_and_keep_alive_parameters_are_ignored(string text)
     {
         var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
         Assert.Equal("h", settings.Host);
@@ -56,7 +56,7 @@ public sealed class DatabaseUrlTests
     [Theory]
     [InlineData("password='it''s'")]
     [InlineData(@"host=h password='it\'s; Host=x'")]
-    public void Quoted_passwords_keep_what_is_in_them(string text)
+    public void A_quoted_password_keeps_its_special_characters(string text)
     {
         var parsed = DatabaseUrl.Parse(text, out _);
         Assert.Equal(text.StartsWith("host", StringComparison.Ordinal) ? "it's; Host=x" : null,
@@ -68,7 +68,7 @@ public sealed class DatabaseUrlTests
     [InlineData("pgbouncer=true", "")]
     [InlineData("connection_limit=5", "Maximum Pool Size=5")]
     [InlineData("sslmode=no-verify", "SSL Mode=Require")]
-    public void What_other_clients_write_is_taken_where_there_is_an_equivalent(string parameter, string equivalent) => Assert.Equal(
+    public void Parameters_of_other_clients_are_mapped_to_their_Npgsql_equivalents(string parameter, string equivalent) => Assert.Equal(
         new NpgsqlConnectionStringBuilder($"Username=u;Password=p;Host=h;Database=db;{equivalent}").ConnectionString,
         DatabaseUrl.Parse($"postgres://u:p@h/db?{parameter}", out _));
 
@@ -77,7 +77,7 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://u:pass?word=secret@h/db", null)]
     [InlineData("postgres://u:p@h/db?sec%20ret=1", null)]
     [InlineData("postgres://u:p@h:0/db?sslmode=require", null)]
-    public void An_unknown_parameter_is_named_and_no_part_of_a_password(string text, string? name)
+    public void An_unknown_parameter_is_reported_unless_it_may_be_part_of_a_password(string text, string? name)
     {
         Assert.Null(DatabaseUrl.Parse(text, out var unknown));
         Assert.Equal(name, unknown);
@@ -94,5 +94,5 @@ public sealed class DatabaseUrlTests
     [InlineData("mysql://u:p@h/db")]
     [InlineData("dbname=x user=y")]
     [InlineData("hello")]
-    public void What_is_none_of_the_forms_is_refused(string text) => Assert.Null(DatabaseUrl.Parse(text, out _));
+    public void An_invalid_connection_string_is_rejected(string text) => Assert.Null(DatabaseUrl.Parse(text, out _));
 }

@@ -5,7 +5,7 @@ namespace AspireElection.ServiceDefaults.Stores;
 public sealed class RedisUrlTests
 {
     [Fact]
-    public void A_password_that_looks_like_one_makes_no_address() => Assert.False(RedisUrl.Is("h:6379,password=a://b"));
+    public void A_configuration_string_whose_password_looks_like_a_URL_is_not_a_URL() => Assert.False(RedisUrl.Is("h:6379,password=a://b"));
 
     [Theory]
     [InlineData("redis://h", "h:6379")]
@@ -16,7 +16,7 @@ public sealed class RedisUrlTests
     [InlineData("redis://u:p@h?timeout=5", null)]
     [InlineData("http://u:p@h", null)]
     [InlineData("redis://", null)]
-    public void What_other_clients_write_is_understood_or_refused(string text, string? settings)
+    public void A_Redis_URL_is_converted_if_valid_and_rejected_otherwise(string text, string? settings)
     {
         Assert.True(RedisUrl.Is(text));
         Assert.Equal(settings, RedisUrl.Parse(text));
