@@ -42,7 +42,7 @@ internal static class OrderlyExit
 
     private static async Task<int> EndedAsync(WebApplication app)
     {
-        if (app.Services.GetRequiredService<WrongForServer>().Line is not { } line)
+        if (app.Services.GetRequiredService<ServerSettingsCheck>().Error is not { } line)
             return 0;
         await Console.Error.WriteLineAsync(line);
         return WrongSettings;

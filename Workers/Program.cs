@@ -66,6 +66,7 @@ internal static class Program
             builder.Services.AddSingleton(services => services.GetRequiredKeyedService<Drill>(settings.LockName));
 
         var app = builder.Build();
+        app.Services.GetRequiredService<ServerSettingsCheck>().Attach(app.GetElection(settings.LockName));
         app.UseOwnHosts(settings);
         app.MapDefaultEndpoints();
         app.MapElection();

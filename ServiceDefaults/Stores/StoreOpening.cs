@@ -11,25 +11,26 @@ using StackExchange.Redis;
 namespace AspireElection.ServiceDefaults.Stores;
 
 /// <summary>
-/// Creates the selected store. An unavailable server neither fails nor delays creation; store calls fail until it is
-/// available.
+/// Creates the selected store for a process that only observes elections, and therefore does not call
+/// <c>AddElection</c>.
 /// </summary>
 internal static class StoreOpening
 {
-    /// <summary>With a client of its own.</summary>
-    public static IElectionStore Open(this StoreChoice choice) => choice.Open(
-        () => ConnectionMultiplexer.Connect(choice.Addresses.Redis!),
-        () => NpgsqlDataSource.Create(choice.Addresses.Postgres!));
-
-    /// <summary>With the clients that the process has anyway.</summary>
-    public static IElectionStore Open(this StoreChoice choice, Func<IConnectionMultiplexer> redis, Func<NpgsqlDataSource> postgres) => choice.Kind switch
+    /// <summary>
+    /// Creates the store with a dedicated client. An unavailable server neither fails nor delays this call; store
+    /// calls fail until it is available.
+    /// </summary>
+    public static IElectionStore Open(this StoreChoice choice) => choice.Kind switch
     {
-        "redis" => new LateRedisStore(redis, client => new RedisStore(client), confirmByReplicas: 0),
-        "postgres" => new PostgresStore(postgres(), BootClock.Instance),
+        "redis" => new LateRedisStore(
+            () => ConnectionMultiplexer.Connect(choice.Addresses.Redis!),
+            client => new RedisStore(client),
+            confirmByReplicas: 0),
+        "postgres" => new PostgresStore(NpgsqlDataSource.Create(choice.Addresses.Postgres!), BootClock.Instance),
         "etcd" => new EtcdStore(choice.Addresses.Etcd!, BootClock.Instance),
         "kubernetes" => new KubernetesStore(choice.Cluster),
         "file" => new FileStore(choice.Folder, BootClock.Instance),
         "memory" => new InProcessStore(BootClock.Instance),
-        var other => throw new InvalidOperationException($"There is no store '{other}'."),
+        var other => throw new InvalidOperationException($"Unknown store '{other}'."),
     };
 }

@@ -24,6 +24,12 @@ internal static class DrillEndpoints
     {
         if (app.Services.GetRequiredService<WorkerSettings>().AdminToken is not { } token)
             return;
+        if (app.Services.GetService<QuorumStore>() is { } peer)
+        {
+            var cut = app.Services.GetRequiredService<Drill>();
+            peer.IsCut = () => cut.IsCut;
+        }
+
         var numbers = new GivenNumbers(BootClock.Instance);
         app.MapGet("/election/{name}/number", (string name, HttpResponse response, Elections elections) => OfMember(elections, name, _ =>
         {

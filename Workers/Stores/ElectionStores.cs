@@ -1,18 +1,17 @@
 using AspireElection.AspNetCore.Orders;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.ServiceDefaults.Stores;
-using AspireElection.Stores.Quorum;
 using AspireElection.Workers.Settings;
-using Npgsql;
-using StackExchange.Redis;
 
 namespace AspireElection.Workers.Stores;
 
-/// <summary>The servers of which a worker was told, and the store that was chosen.</summary>
+/// <summary>Registers the clients of the configured servers, and the store of the election.</summary>
 internal static class ElectionStores
 {
-    /// <summary>Both clients where both addresses are known: jobs use them whichever store elects.</summary>
+    /// <summary>
+    /// Registers a client for each configured server. The jobs use Redis and PostgreSQL regardless of which store
+    /// holds the election. Call this before <c>AddElection</c>.
+    /// </summary>
     public static void AddServers(this WebApplicationBuilder builder, WorkerSettings settings)
     {
         var store = settings.Store;
@@ -27,28 +26,23 @@ internal static class ElectionStores
         if (store.Addresses.Postgres is not null)
             builder.AddNpgsqlDataSource("postgres");
         builder.Services.AddSingleton(SqlMigration.InAssembly(typeof(ElectionStores).Assembly, "Migrations/"));
-        builder.Services.AddSingleton<WrongForServer>();
-        if (settings.Quorum is not { } quorum)
-            return;
-        builder.Services.AddQuorumPeer(quorum.ToOptions(settings.Election.NodeId));
-        // Before the elections are added: what comes later stops earlier, and a leader needs its connections to resign.
-        builder.Services.AddHostedService<QuorumConnections>();
+        builder.Services.AddSingleton<ServerSettingsCheck>();
+        // Hosted services stop in reverse order of registration, and a leader needs its peer connections to resign.
+        if (settings.Quorum is not null)
+            builder.Services.AddHostedService<QuorumConnections>();
     }
 
-    /// <summary>Where the election lives; behind the drills where an operator may run them.</summary>
-    public static ElectionBuilder UseChosenStore(this ElectionBuilder election, WorkerSettings settings) => election.UseStore(services =>
-    {
-        var store = settings.Quorum is null
-            ? settings.Store.Open(services.GetRequiredService<IConnectionMultiplexer>, services.GetRequiredService<NpgsqlDataSource>)
-            : services.GetRequiredService<QuorumStore>();
-        if (settings.Store.Kind is "etcd" or "kubernetes")
-            store = new CheckedStore(store, services.GetRequiredService<WrongForServer>());
-        if (settings.AdminToken is not null && store is QuorumStore peer)
+    /// <summary>Configures the election to use the store that the settings select.</summary>
+    public static ElectionBuilder UseChosenStore(this ElectionBuilder election, WorkerSettings settings) =>
+        settings.Store.Kind switch
         {
-            var drill = services.GetRequiredKeyedService<Drill>(settings.LockName);
-            peer.IsCut = () => drill.IsCut;
-        }
-
-        return store;
-    });
+            "redis" => election.UseRedis(),
+            "postgres" => election.UsePostgres(),
+            "etcd" => election.UseEtcd(settings.Store.Addresses.Etcd!),
+            "kubernetes" => election.UseKubernetes(settings.Store.Cluster),
+            "quorum" => election.UseQuorum(settings.Quorum!.ToOptions(settings.Election.NodeId)),
+            "file" => election.UseFile(settings.Store.Folder),
+            "memory" => election.UseInProcess(),
+            var other => throw new InvalidOperationException($"Unknown store '{other}'."),
+        };
 }

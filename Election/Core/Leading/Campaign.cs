@@ -46,6 +46,7 @@ internal sealed class Campaign
             if (IsOfAnotherClock(grant, requested.Own))
                 await RefuseAsync(grant);
             _with.Telemetry.CampaignEnded(_with.Clock.GetElapsedTime(standsSince), null);
+            _with.OnCampaignEnded?.Invoke(null);
             _pause.Reset();
             _with.Health.IsUnsuitable = false;
             _with.Health.Reached();
@@ -61,6 +62,7 @@ internal sealed class Campaign
             _with.Telemetry.CampaignEnded(_with.Clock.GetElapsedTime(standsSince), exception);
             _with.Health.IsUnsuitable = exception is StoreUnavailableException { IsUnsuitable: true };
             _with.Health.Failed(exception);
+            _with.OnCampaignEnded?.Invoke(exception);
             await _pause.NextAsync();
             return null;
         }

@@ -52,4 +52,10 @@ internal sealed class ElectionContext
     public INode Node { get; }
 
     public StoreHealth Health { get; }
+
+    /// <summary>
+    /// Called on the election loop when a campaign ends: with the exception if it failed, or with null if it acquired
+    /// the lease. Must be set before the candidate starts, and must not throw.
+    /// </summary>
+    public Action<Exception?>? OnCampaignEnded { get; set; }
 }
