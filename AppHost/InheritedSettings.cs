@@ -1,5 +1,5 @@
+using AspireElection.AspNetCore;
 using AspireElection.AspNetCore.Orders;
-using AspireElection.Workers.Settings;
 
 namespace AspireElection.AppHost;
 

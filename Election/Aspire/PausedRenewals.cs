@@ -1,4 +1,4 @@
-using AspireElection.Workers.Settings;
+using AspireElection.AspNetCore;
 
 namespace AspireElection.Resources;
 

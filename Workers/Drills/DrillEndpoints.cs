@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
+using AspireElection.AspNetCore;
 using AspireElection.AspNetCore.Orders;
 using AspireElection.Hosting;
 using AspireElection.Jobs;

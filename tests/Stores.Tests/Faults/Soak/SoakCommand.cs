@@ -1,5 +1,5 @@
 using System.Globalization;
-using AspireElection.Workers.Settings;
+using AspireElection.AspNetCore;
 
 namespace AspireElection.Faults.Soaks;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Workers.Settings;
+namespace AspireElection.AspNetCore;
 
 /// <summary>Parses durations such as <c>500ms</c>, <c>15s</c>, <c>1m</c> and <c>hh:mm:ss</c>.</summary>
 internal static partial class DurationText
@@ -10,7 +10,7 @@ internal static partial class DurationText
     public const string Allowed = "a duration up to 24 hours such as 500ms, 15s, 1m or 00:01:30";
 
     /// <summary>
-    /// Must equal the library's maximum duration. The AppHost compiles this file without referencing the library.
+    /// Must equal the maximum duration in Core. The Aspire package compiles this file without referencing Core.
     /// </summary>
     private static readonly TimeSpan Longest = TimeSpan.FromHours(24);
 
