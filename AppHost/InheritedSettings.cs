@@ -1,5 +1,5 @@
 using AspireElection.AspNetCore;
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 
 namespace AspireElection.AppHost;
 

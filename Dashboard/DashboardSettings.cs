@@ -1,5 +1,5 @@
 using AspireElection.AspNetCore;
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Dashboard.Drills;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.ServiceDefaults.Settings;

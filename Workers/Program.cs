@@ -1,4 +1,3 @@
-using AspireElection.AspNetCore.Orders;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.ServiceDefaults;
@@ -62,15 +61,12 @@ internal static class Program
             .AddLeaderJob<Alerts>();
         extend?.Invoke(election);
 
-        if (settings.AdminToken is not null)
-            builder.Services.AddSingleton(services => services.GetRequiredKeyedService<Drill>(settings.LockName));
-
         var app = builder.Build();
         app.Services.GetRequiredService<ServerSettingsCheck>().Attach(app.GetElection(settings.LockName));
         app.UseOwnHosts(settings);
         app.MapDefaultEndpoints();
         app.MapElection();
-        app.MapDrills();
+        app.MapDrills(settings);
         app.MapQuorum();
         return app;
     }

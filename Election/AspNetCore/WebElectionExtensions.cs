@@ -1,5 +1,5 @@
 using AspireElection.AspNetCore;
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Timing;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -23,11 +23,11 @@ public static class WebElectionExtensions
             if (options.Address == ElectionOptions.NoAddress)
                 options.Address = () => ServerAddress.Of(server);
         });
-        if (builder.Configuration[OrdersOfAppHost.TokenVariable] is { Length: >= AdminTokenRule.Shortest } token)
+        if (builder.Configuration[AppHostEndpoints.TokenVariable] is { Length: >= AdminTokenRule.Shortest } token)
         {
             builder.Services.TryAddKeyedSingleton(election, (_, _) => new Drill(BootClock.Instance));
             builder.Services.TryAddKeyedSingleton(election, (services, _) => new StoreWrapper(store => new DrilledStore(store, services.GetRequiredKeyedService<Drill>(election))));
-            builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, OrdersOfAppHost>(services => new OrdersOfAppHost(token, services)));
+            builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, AppHostEndpoints>(services => new AppHostEndpoints(token, services)));
         }
 
         return builder.Services.AddElection(election, configure);

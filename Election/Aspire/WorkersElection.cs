@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 
 namespace AspireElection.Resources;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Stores.InProcess;
 
 namespace AspireElection.Workers.Demos;

@@ -1,4 +1,4 @@
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Workers.Settings;
@@ -19,7 +19,7 @@ internal static class ElectionStores
         [
             new("ConnectionStrings:redis", store.Addresses.Redis),
             new("ConnectionStrings:postgres", store.Addresses.Postgres),
-            new(OrdersOfAppHost.TokenVariable, settings.AdminToken),
+            new(AppHostEndpoints.TokenVariable, settings.AdminToken),
         ]);
         if (store.Addresses.Redis is not null)
             builder.AddRedisClient("redis");

@@ -1,4 +1,4 @@
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Resources;
 
 namespace AspireElection.Topology.Tests;

@@ -1,5 +1,5 @@
 using System.Net;
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 
 namespace AspireElection.Workers;
 

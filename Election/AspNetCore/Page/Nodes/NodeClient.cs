@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using AspireElection.AspNetCore;
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Nodes;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace AspireElection.AspNetCore.Orders;
+namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>
 /// A challenge-response protocol by which a client proves that it has a node's admin token without sending it. Sending

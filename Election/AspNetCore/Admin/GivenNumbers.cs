@@ -1,4 +1,4 @@
-namespace AspireElection.AspNetCore.Orders;
+namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>
 /// Issues nonces for admin commands. Each nonce is valid for one command and expires after a short time.

@@ -1,4 +1,4 @@
-namespace AspireElection.AspNetCore.Orders;
+namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>
 /// The faults that a failover test currently injects into this node: paused renewals, or a cut that blocks all store

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using AspireElection.Stores;
 
-namespace AspireElection.AspNetCore.Orders;
+namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>
 /// Wraps a node's store and injects the faults of a failover test: a lost connection, or failing renewals.

@@ -1,4 +1,4 @@
-namespace AspireElection.AspNetCore.Orders;
+namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>Validates admin tokens, which authorize failover tests.</summary>
 internal static class AdminTokenRule

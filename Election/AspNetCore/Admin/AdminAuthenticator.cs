@@ -1,0 +1,51 @@
+using System.Net.Http.Headers;
+using System.Security.Cryptography;
+using System.Text;
+using AspireElection.Timing;
+using Microsoft.AspNetCore.Http.Extensions;
+
+namespace AspireElection.AspNetCore.Admin;
+
+/// <summary>
+/// Checks that the sender of a request has the admin token. This is the server side of the <see cref="DrillProof"/>
+/// protocol.
+/// </summary>
+internal sealed class AdminAuthenticator(string token)
+{
+    private const string BearerPrefix = "Bearer ";
+
+    private readonly GivenNumbers _nonces = new(BootClock.Instance);
+
+    /// <summary>Issues a nonce that the client can use to sign one command.</summary>
+    public string IssueNonce() => _nonces.Next();
+
+    /// <summary>Returns whether the request has the header that authorizes read-only requests.</summary>
+    public bool HasReadCode(HttpRequest request) => DrillProof.MayRead(request.Headers[DrillProof.ReadHeader], token);
+
+    /// <summary>Returns whether the request is signed for this node. Consumes the nonce.</summary>
+    public bool HasSignature(HttpRequest request, CandidateId node)
+    {
+        if (!AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var header)
+            || header.Scheme != DrillProof.Scheme
+            || header.Parameter?.Split(':') is not [var nonce, var signature])
+        {
+            return false;
+        }
+
+        var target = $"{node.NodeId}#{node.InstanceId}";
+        var expected = DrillProof.CodeOf(token, nonce, target, request.GetEncodedPathAndQuery());
+        return _nonces.TryTake(nonce) && FixedTimeEquals(signature, expected);
+    }
+
+    /// <summary>Returns whether the request carries the token itself as a bearer token.</summary>
+    public bool HasBearerToken(HttpRequest request)
+    {
+        var header = request.Headers.Authorization.ToString();
+        return header.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase)
+            && FixedTimeEquals(header[BearerPrefix.Length..].Trim(), token);
+    }
+
+    /// <summary>Compares hashes, so that the timing reveals neither the content nor the length of a secret.</summary>
+    private static bool FixedTimeEquals(string actual, string expected) => CryptographicOperations.FixedTimeEquals(
+        SHA256.HashData(Encoding.UTF8.GetBytes(actual)), SHA256.HashData(Encoding.UTF8.GetBytes(expected)));
+}

@@ -1,0 +1,55 @@
+using AspireElection.Hosting;
+using Microsoft.AspNetCore.Mvc;
+
+namespace AspireElection.AspNetCore.Admin;
+
+/// <summary>
+/// The admin endpoints that operators and the election page call. <c>AddElection</c> does not map them; an application
+/// has them only if it calls <see cref="MapAdminEndpoints"/>.
+/// </summary>
+internal static class AdminEndpoints
+{
+    private const string Prefix = "/election/{name}";
+
+    /// <summary>
+    /// Maps the commands under <c>/election/{name}</c>. A request must be signed or carry the token as a bearer token.
+    /// </summary>
+    /// <param name="app">The application.</param>
+    /// <param name="token">The admin token. It must have been configured before <c>AddElection</c> was called.</param>
+    /// <returns>The authenticated route group, to which the caller can add commands.</returns>
+    public static RouteGroupBuilder MapAdminEndpoints(this IEndpointRouteBuilder app, string token)
+    {
+        var authenticator = new AdminAuthenticator(token);
+        app.MapGet($"{Prefix}/number", (HttpContext http) => WithCandidate(http, _ =>
+        {
+            http.Response.Headers.CacheControl = "no-store";
+            return Results.Text(authenticator.IssueNonce());
+        }));
+
+        var commands = app.MapGroup(Prefix).AddEndpointFilter((context, next) =>
+            IsAuthenticated(context.HttpContext, authenticator)
+                ? next(context)
+                : ValueTask.FromResult<object?>(AdminCommands.Unauthorized));
+        commands.MapPost("/resign", (HttpContext http) => WithCandidate(http, AdminCommands.Resign));
+        commands.MapPost("/pause", (HttpContext http, [FromQuery(Name = "for")] string? duration) =>
+            WithCandidate(http, candidate => AdminCommands.Pause(candidate, duration, http.RequestServices)));
+        commands.MapPost("/cut", (HttpContext http, [FromQuery(Name = "for")] string? duration) =>
+            WithCandidate(http, candidate => AdminCommands.Cut(candidate, duration, http.RequestServices)));
+        commands.MapPost("/jobs/{job}/run", (HttpContext http, string job) =>
+            WithCandidate(http, candidate => AdminCommands.RunJob(candidate, job, http.RequestServices)));
+        return commands;
+    }
+
+    /// <summary>Runs a command on the election that the route names, or responds with 404.</summary>
+    public static IResult WithCandidate(HttpContext http, Func<Candidate, IResult> command) =>
+        FindCandidate(http) is { } candidate ? command(candidate) : AdminCommands.UnknownElection(ElectionName(http));
+
+    private static bool IsAuthenticated(HttpContext http, AdminAuthenticator authenticator) =>
+        authenticator.HasBearerToken(http.Request)
+        || (FindCandidate(http) is { } candidate && authenticator.HasSignature(http.Request, candidate.Id));
+
+    private static Candidate? FindCandidate(HttpContext http) =>
+        http.RequestServices.GetRequiredService<Elections>().Find(ElectionName(http));
+
+    private static string ElectionName(HttpContext http) => $"{http.GetRouteValue("name")}";
+}

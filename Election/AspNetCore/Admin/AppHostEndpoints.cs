@@ -1,0 +1,88 @@
+using System.Globalization;
+using System.Text.Json;
+using AspireElection.Hosting;
+
+namespace AspireElection.AspNetCore.Admin;
+
+/// <summary>
+/// Serves the subset of <see cref="AdminCommands"/> that an AppHost needs, resign and pause, together with the state of
+/// the elections. The endpoints exist only if <see cref="TokenVariable"/> is set. Every request must prove that its
+/// sender has the token, and bearer tokens are not accepted.
+/// </summary>
+/// <remarks>
+/// This is middleware in front of the application's pipeline, so it works without a call from the application and is
+/// not affected by its routing or authorization.
+/// </remarks>
+internal sealed class AppHostEndpoints(string token, IServiceProvider services) : IStartupFilter
+{
+    public const string TokenVariable = "ELECTION_ADMIN_TOKEN";
+    public const string Root = "/_election";
+
+    private readonly AdminAuthenticator _authenticator = new(token);
+
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+    {
+        app.Map(Root, branch => branch.Run(HandleAsync));
+        next(app);
+    };
+
+    private Task HandleAsync(HttpContext http)
+    {
+        var request = http.Request;
+        http.Response.Headers.CacheControl = "no-store";
+        if (HttpMethods.IsGet(request.Method) && !_authenticator.HasReadCode(request))
+            return AdminCommands.Unauthorized.ExecuteAsync(http);
+        var elections = services.GetRequiredService<Elections>();
+        var path = request.Path.Value!.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        if (path.Length == 0)
+        {
+            var states = elections.Candidates.Select(c => Describe(c.Snapshot()));
+            return http.Response.WriteAsJsonAsync(states, JsonSerializerOptions.Web);
+        }
+
+        var result = path is [var name, var command] && elections.Find(name) is { } candidate
+            ? Dispatch(request, candidate, command)
+            : AdminCommands.Respond(StatusCodes.Status404NotFound, "unknown election or command");
+        return result.ExecuteAsync(http);
+    }
+
+    private IResult Dispatch(HttpRequest request, Candidate candidate, string command)
+    {
+        if (command == "number" && HttpMethods.IsGet(request.Method))
+            return Results.Text(_authenticator.IssueNonce());
+        if (!HttpMethods.IsPost(request.Method) || !_authenticator.HasSignature(request, candidate.Id))
+            return AdminCommands.Unauthorized;
+        return command switch
+        {
+            "resign" => AdminCommands.Resign(candidate),
+            "pause" when ParseSeconds(request.Query["for"]) is { } seconds =>
+                AdminCommands.Pause(candidate, FormattableString.Invariant($"{seconds}s"), services),
+            _ when !candidate.IsLeader => AdminCommands.NotLeader,
+            _ => AdminCommands.Respond(
+                StatusCodes.Status400BadRequest,
+                $"allowed: resign, or pause?for=1s to {AdminCommands.MaxFaultDuration.TotalSeconds:0}s"),
+        };
+    }
+
+    private static int? ParseSeconds(string? text) =>
+        int.TryParse(text?.TrimEnd('s'), NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
+            ? seconds
+            : null;
+
+    private static object Describe(ElectionSnapshot snapshot) => new
+    {
+        snapshot.Election,
+        snapshot.Id.NodeId,
+        snapshot.Id.InstanceId,
+        Leader = snapshot.Leader is { } leader ? new { leader.NodeId, leader.Address, leader.Term } : null,
+        Members = snapshot.Members.Select(m => new
+        {
+            m.Id.NodeId,
+            m.Id.InstanceId,
+            m.Address,
+            Role = m.Role.ToString().ToLowerInvariant(),
+            m.Term,
+            m.LastHeartbeat,
+        }),
+    };
+}
