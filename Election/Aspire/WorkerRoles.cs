@@ -13,7 +13,10 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    /// <summary>Aspire's proxy can leave a request to a starting replica unanswered, which must not delay the next poll for long.</summary>
+    /// <summary>
+    /// Aspire's proxy can leave a request to a starting replica unanswered, which must not delay the next poll for
+    /// long.
+    /// </summary>
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>

@@ -69,7 +69,9 @@ internal sealed class DemoWorker : IDisposable
         return new DemoWorker(number, info, screen);
     }
 
-    /// <summary>Requests a graceful shutdown: with SIGTERM, or on Windows by closing the worker's standard input.</summary>
+    /// <summary>
+    /// Requests a graceful shutdown: with SIGTERM, or on Windows by closing the worker's standard input.
+    /// </summary>
     public void Stop()
     {
         if (_process.HasExited)

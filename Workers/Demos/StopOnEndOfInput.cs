@@ -1,8 +1,8 @@
 namespace AspireElection.Workers.Demos;
 
 /// <summary>
-/// Stops a demo worker gracefully when the demo closes the worker's standard input. This replaces SIGTERM on Windows, where
-/// a console control event reaches a child process only if both processes share a console.
+/// Stops a demo worker gracefully when the demo closes the worker's standard input. This replaces SIGTERM on Windows,
+/// where a console control event reaches a child process only if both processes share a console.
 /// </summary>
 internal sealed class StopOnEndOfInput(IHostApplicationLifetime lifetime) : IHostedService
 {

@@ -7,7 +7,9 @@ internal sealed class LockFolder : IDisposable
 
     public string Path { get; } = Directory.CreateTempSubdirectory("election-test-").FullName;
 
-    /// <summary>The environment variables that make this folder the temporary directory of a child process, on Unix and Windows.</summary>
+    /// <summary>
+    /// The environment variables that make this folder the temporary directory of a child process, on Unix and Windows.
+    /// </summary>
     public string[] AsTempDirectory => [$"TMPDIR={Path}", $"TMP={Path}"];
 
     /// <summary>

@@ -101,7 +101,9 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         await Output.DisposeAsync();
     }
 
-    /// <summary>Splits at spaces outside double quotes, because the path of the temporary directory can contain spaces.</summary>
+    /// <summary>
+    /// Splits at spaces outside double quotes, because the path of the temporary directory can contain spaces.
+    /// </summary>
     private static string[] SplitArguments(string flags) =>
         [.. flags.Split('"').SelectMany((part, index) => index % 2 == 1 ? [part] : part.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
 }

@@ -8,7 +8,9 @@ namespace AspireElection.Workers;
 /// <summary>Runs a worker as a separate process, as a user would.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
-    /// <summary>The timeout for a wait that includes the start of a process, which takes many seconds on saturated cores.</summary>
+    /// <summary>
+    /// The timeout for a wait that includes the start of a process, which takes many seconds on saturated cores.
+    /// </summary>
     public static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
     private const string Listening = "http://127.0.0.1:";
