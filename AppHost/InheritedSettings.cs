@@ -1,5 +1,5 @@
-using AspireElection.AspNetCore.Orders;
-using AspireElection.Workers.Settings;
+using AspireElection.AspNetCore;
+using AspireElection.AspNetCore.Admin;
 
 namespace AspireElection.AppHost;
 

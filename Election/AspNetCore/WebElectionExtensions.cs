@@ -1,17 +1,18 @@
 using AspireElection.AspNetCore;
-using AspireElection.AspNetCore.Orders;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Timing;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Adds elections to a web application.</summary>
+/// <summary>Extension methods that add elections to an ASP.NET Core application.</summary>
 public static class WebElectionExtensions
 {
     /// <summary>
-    /// As for any host; and other nodes are told where this one listens, unless <see cref="ElectionOptions.Address"/> says otherwise. Where an
-    /// Aspire AppHost has given the project an election, it can ask this node who leads, and tell it to resign.
+    /// Adds an election to a web application. Unless <see cref="ElectionOptions.Address"/> is set, the node advertises
+    /// the address that its server listens on. If an Aspire AppHost has configured the project with
+    /// <c>WithElection</c>, the AppHost can also query this node for the leader and make it resign.
     /// </summary>
     /// <inheritdoc cref="ElectionHostExtensions.AddElection(IHostApplicationBuilder, string, Action{ElectionOptions}?)"/>
     public static ElectionBuilder AddElection(this WebApplicationBuilder builder, string election, Action<ElectionOptions>? configure = null)
@@ -22,11 +23,11 @@ public static class WebElectionExtensions
             if (options.Address == ElectionOptions.NoAddress)
                 options.Address = () => ServerAddress.Of(server);
         });
-        if (builder.Configuration[OrdersOfAppHost.TokenVariable] is { Length: >= AdminTokenRule.Shortest } token)
+        if (builder.Configuration[AppHostEndpoints.TokenVariable] is { Length: >= AdminTokenRule.Shortest } token)
         {
             builder.Services.TryAddKeyedSingleton(election, (_, _) => new Drill(BootClock.Instance));
             builder.Services.TryAddKeyedSingleton(election, (services, _) => new StoreWrapper(store => new DrilledStore(store, services.GetRequiredKeyedService<Drill>(election))));
-            builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, OrdersOfAppHost>(services => new OrdersOfAppHost(token, services)));
+            builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, AppHostEndpoints>(services => new AppHostEndpoints(token, services)));
         }
 
         return builder.Services.AddElection(election, configure);

@@ -1,12 +1,12 @@
 namespace AspireElection.Workers.Demos;
 
 /// <summary>
-/// Stops a demo worker gracefully when the demo closes the worker's standard input. This replaces SIGTERM on Windows, where
-/// a console control event reaches a child process only if both processes share a console.
+/// Stops a demo worker gracefully when the demo closes the worker's standard input. This replaces SIGTERM on Windows,
+/// where a console control event reaches a child process only if both processes share a console.
 /// </summary>
 internal sealed class StopOnEndOfInput(IHostApplicationLifetime lifetime) : IHostedService
 {
-    /// <summary>The environment variable by which the demo enables this service in a worker.</summary>
+    /// <summary>The environment variable that the demo sets to enable this service in a worker.</summary>
     public const string Variable = "DEMO_STOP_ON_END_OF_INPUT";
 
     public Task StartAsync(CancellationToken cancellationToken)

@@ -1,0 +1,19 @@
+namespace AspireElection.AspNetCore.Admin;
+
+/// <summary>Validates admin tokens, which authorize failover tests.</summary>
+internal static class AdminTokenRule
+{
+    public const int Shortest = 16;
+
+    /// <summary>Returns an error message that does not contain the token, or null if the token is valid.</summary>
+    /// <param name="setting">The name of the setting that holds the token.</param>
+    /// <param name="token">The token to validate.</param>
+    /// <param name="ofWorkers">
+    /// Whether the token is sent in an HTTP header, which drops leading and trailing whitespace.
+    /// </param>
+    public static string? Problem(string setting, string token, bool ofWorkers) =>
+        token.Length < Shortest ? $"{setting} has {token.Length} characters; allowed: at least {Shortest}"
+        : token.Any(c => c is < ' ' or > '~') ? $"{setting} contains a character that is not printable ASCII; allowed: letters, digits, punctuation and spaces"
+        : ofWorkers && token != token.Trim() ? $"{setting} has leading or trailing whitespace; remove it"
+        : null;
+}
