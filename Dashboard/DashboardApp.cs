@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>The web application: the page of the library, over settings that were read and a store that is opened later.</summary>
+/// <summary>Builds the web application that hosts the election page. The store is opened on first use.</summary>
 internal static class DashboardApp
 {
     public static WebApplication Create(DashboardSettings settings, Func<IElectionStore> openStore)
@@ -15,7 +15,7 @@ internal static class DashboardApp
         builder.WebHost.Listen(settings.Urls);
         builder.Services.Configure<SocketTransportOptions>(LiveUpdates.KeepLittleForSlowReaders);
         builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
-        // A failed start is told in one line by whoever starts.
+        // Program.cs reports a failed start in one line, so the host's own error log would be a duplicate.
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.Critical);
         builder.AddServiceDefaults();
         builder.Services.AddSingleton(_ => openStore());
@@ -30,14 +30,15 @@ internal static class DashboardApp
     }
 
     /// <summary>
-    /// A page of somebody else may let its own name point here and then read this one (DNS rebinding). It has no other way than
-    /// a name: who asks for an address means this page.
+    /// Guards against DNS rebinding, in which another site points its own host name at this server to read the page.
+    /// The attack needs a host name, so requests for an IP address are always allowed.
     /// </summary>
     private static bool IsOwn(string host, HostList hosts) => HostList.AddressOf(host) is not null || HostList.IsLoopback(host) || hosts.Has(host);
 
     private static Task RefuseAsync(HttpResponse response)
     {
         response.StatusCode = StatusCodes.Status400BadRequest;
-        return response.WriteAsync($"This page is not known by that name; allow it with {PageSettings.PageHosts}.\n");
+        return response.WriteAsync(
+            $"The election page does not accept this host name. Add it to {PageSettings.PageHosts}.\n");
     }
 }

@@ -7,43 +7,43 @@ using AspireElection.ServiceDefaults.Stores;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What the dashboard looks at, and where it is seen itself.</summary>
-/// <param name="Store">Where the elections live.</param>
-/// <param name="Elections">Their names, in the order in which they are shown; at least one.</param>
-/// <param name="Urls">Where it listens, <c>;</c> separated.</param>
+/// <summary>The settings of the standalone election page: which elections it shows and where it listens.</summary>
+/// <param name="Store">The store of the elections.</param>
+/// <param name="Elections">The election names, in display order. There is at least one.</param>
+/// <param name="Urls">The URLs to listen on, separated by <c>;</c>.</param>
 internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string> Elections, string Urls)
 {
     private const int MostElections = 50;
 
-    /// <summary>What the admin link carries.</summary>
+    /// <summary>The token in the admin link.</summary>
     public static readonly Setting PageToken = new(null, PageSettings.PageToken, "",
-        "opens the page's drills to whoever has it, at least 16 characters; with ELECTION_ADMIN_TOKEN")
+        "token of the admin link, which unlocks failover tests; at least 16 characters; requires ELECTION_ADMIN_TOKEN")
     { Secret = true };
 
-    /// <summary>The workers' own.</summary>
+    /// <summary>The admin token of the workers.</summary>
     public static readonly Setting WorkersToken = new(null, PageSettings.WorkersToken, "",
-        "what the workers ask for before they run a drill, the same as theirs")
+        "admin token of the workers, which authorizes failover tests; must match the value set on the workers")
     { Secret = true };
 
-    /// <summary>What lives in the memory of a worker is not to be seen from here.</summary>
+    /// <summary>The supported stores. The memory store is excluded because another process cannot read it.</summary>
     private static readonly string[] s_stores = ["redis", "postgres", "etcd", "kubernetes", "file", "quorum"];
 
     private static readonly Setting s_elections = SharedSettings.LockName with
     {
-        Meaning = "names of elections, each 1 to 128 characters of A-Z a-z 0-9 . _ -, several separated by commas",
+        Meaning = "comma-separated election names, each 1 to 128 characters of A-Z a-z 0-9 . _ -",
     };
 
-    /// <summary>Where the links to traces and logs lead.</summary>
+    /// <summary>The base address of the links to traces and logs.</summary>
     private static readonly Setting s_aspire = new(null, "ASPIRE_DASHBOARD_LINK", "",
-        "address of the Aspire dashboard, without a token: nodes link to their traces and logs there");
+        "URL of the Aspire dashboard, without a token; used to link each node to its traces and logs");
 
-    /// <summary>Where nodes may be asked that are not on this machine.</summary>
+    /// <summary>The remote hosts on which the page may query workers.</summary>
     public static readonly Setting WorkerHosts = new("--worker-hosts", PageSettings.WorkerHosts, "none",
-        "hosts at which the page may ask workers for version and round trip: names, *.example.org, addresses or ranges such as 10.0.0.0/8, comma separated");
+        "hosts on which the page may query workers for their version and store latency: comma-separated names, *.example.org, IP addresses or ranges such as 10.0.0.0/8");
 
-    /// <summary>Under which names others know the page.</summary>
+    /// <summary>The host names that the page accepts in requests.</summary>
     public static readonly Setting PageHosts = new("--page-hosts", PageSettings.PageHosts, "localhost",
-        "names under which the page is reached, such as elections.example.org, comma separated; addresses always work");
+        "comma-separated host names that the page accepts, such as elections.example.org; IP addresses are always accepted");
 
     private static readonly Setting[] s_known =
     [
@@ -54,31 +54,35 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         PageToken, WorkersToken, s_aspire,
     ];
 
-    /// <summary>Whether others than the users of this machine may reach the page: then it has no drills, and no token.</summary>
+    /// <summary>
+    /// Whether other machines can reach the page. If so, failover tests are disabled and the tokens are discarded.
+    /// </summary>
     public bool IsPublic { get; private init; }
 
-    /// <summary>Under which names the page is reached, besides <c>localhost</c>.</summary>
+    /// <summary>The host names that the page accepts in addition to <c>localhost</c>.</summary>
     public HostList Hosts { get; private init; } = HostList.None;
 
-    /// <summary>Which nodes may be asked; those of this machine as well, unless the page is public.</summary>
+    /// <summary>
+    /// The hosts on which workers may be queried. Loopback is also allowed unless the page is public.
+    /// </summary>
     public HostList Asked { get; private init; } = HostList.None;
 
-    /// <summary>What opens the drills, as far as it was given.</summary>
+    /// <summary>The tokens that enable failover tests. Either may be missing.</summary>
     public AdminTokens Admin { get; private init; } = new(null, null);
 
-    /// <summary>Links to traces and logs, where they are known.</summary>
+    /// <summary>Builds the links to traces and logs in the Aspire dashboard.</summary>
     public AspireLink Aspire { get; private init; } = new(null);
 
-    /// <summary>The setting that said where to listen, for the line that says that it cannot.</summary>
+    /// <summary>The flag or variable that supplied <see cref="Urls"/>, named in the error if binding fails.</summary>
     public string UrlsSource { get; private init; } = "";
 
-    /// <summary>With the quorum store; else null.</summary>
+    /// <summary>The peers of the quorum store, or null for any other store.</summary>
     public QuorumPeers? Quorum { get; private init; }
 
-    /// <summary>Opens the store; neither waits nor fails because it is away.</summary>
+    /// <summary>Opens the store. Does not block or throw if the store is unavailable.</summary>
     public IElectionStore Open() => Quorum?.Watch() ?? Store.Open();
 
-    /// <summary>What the page needs to know of them.</summary>
+    /// <summary>Converts these settings to those of the library's page.</summary>
     public PageSettings ToPage() => new()
     {
         Elections = Elections,
@@ -91,13 +95,16 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         HowToStart = election => StartCommand.Of(this, election),
     };
 
-    /// <summary>The answer to <c>--help</c>.</summary>
-    public static string Help => $"A page that shows elections. Flags win over environment variables.\n\n{Setting.Lines(s_known)}\n";
+    /// <summary>The output of <c>--help</c>.</summary>
+    public static string Help => $"Serves the election page. Flags override environment variables.\n\n{Setting.Lines(s_known)}\n";
 
-    /// <summary>Reads flags and environment; null when <paramref name="problems"/> were found or help was asked for.</summary>
+    /// <summary>
+    /// Reads the flags and environment variables. Returns null if help was requested or if a setting is invalid, in
+    /// which case the errors are added to <paramref name="problems"/>.
+    /// </summary>
     public static DashboardSettings? Read(string[] args, Func<string, string?> environment, List<string> problems)
     {
-        // A PORT of the shell is that of a worker: two programs cannot listen on one.
+        // PORT is ignored: if the shell sets it, it is meant for a worker, and two processes cannot share a port.
         var given = GivenValues.Read(
             s_known, args, name => name == SharedSettings.Port.Variable ? null : environment(name), _ => null, problems);
         if (given.Help)
@@ -119,7 +126,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         var store = StoreChoice.Read(given, s_stores, problems);
         var quorum = QuorumPeers.Read(given, store.Kind, problems);
         var admin = new AdminTokens(Token(PageToken), Token(WorkersToken));
-        // Behind a proxy it listens on loopback, and is reached from elsewhere by the proxy's name.
+        // Behind a reverse proxy the page listens on loopback, but other machines reach it by the proxy's host name.
         var isPublic = !urls.Split(';').All(HostList.IsLoopbackUrl) || !hosts.IsThisMachine;
         var aspire = Link(given[s_aspire]);
         return problems.Count == 0
@@ -151,7 +158,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
                 return null;
             if (Uri.TryCreate(value.Text, UriKind.Absolute, out var uri) && uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" })
                 return uri;
-            problems.Add($"{value.Source} is no address; allowed: such as http://localhost:15080, without a token");
+            problems.Add($"{value.Source} is not a valid URL; allowed: an HTTP or HTTPS URL without a token, such as http://localhost:15080");
             return null;
         }
 

@@ -19,11 +19,12 @@ try
 }
 catch (Exception exception) when (ListenUrls.Refused(settings.UrlsSource, settings.Urls, exception) is { } line)
 {
-    // As of a worker: 2 says that a setting is wrong, whoever else has the port.
+    // Exit code 1, as in the workers. Code 2 is reserved for invalid settings, and a port in use is not one.
     Console.Error.WriteLine(line);
     return 1;
 }
 
-Console.WriteLine($"Looking at {string.Join(", ", settings.Elections)} in {settings.Store.Place}: {string.Join(" ", app.Urls)}");
+Console.WriteLine(
+    $"Election page for {string.Join(", ", settings.Elections)} ({settings.Store.Place}): {string.Join(" ", app.Urls)}");
 await app.WaitForShutdownAsync();
 return 0;

@@ -3,7 +3,7 @@ using AspireElection.ServiceDefaults.Stores;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>The command, for a shell, that starts a first worker in an election.</summary>
+/// <summary>Builds the shell command that starts the first worker of an election.</summary>
 internal static class StartCommand
 {
     private static readonly char[] s_plain = [.. "/._-:,=@+".Concat("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789")];
@@ -11,19 +11,19 @@ internal static class StartCommand
     public static string Of(DashboardSettings settings, string election)
     {
         var store = settings.Store;
-        // Peers of a quorum have names and addresses beforehand: the first one is as good as any.
+        // A quorum worker must use the ID of a configured peer. Any of them will do.
         var command = $"dotnet run --project Workers -- --node-id {settings.Quorum?.Ids.First() ?? "node-1"}";
         if (election != SharedSettings.LockName.Default)
             command += $" --lock-name {election}";
         return store.Kind switch
         {
             "file" => $"{command} --store file --lock-dir {Quote(store.Folder)}",
-            // The address may hold a password. The dashboard was started with it, so who reads this can find it.
-            "redis" => $"{command} --store redis   # with ConnectionStrings__redis set as for this dashboard",
-            "etcd" => $"{command} --store etcd   # with ConnectionStrings__etcd set as for this dashboard",
-            "kubernetes" => $"{command} --store kubernetes --namespace {store.Cluster!.Namespace}   # with the same KUBECONFIG as this dashboard",
-            "quorum" => $"{command} --store quorum --peers {Quote(Peers(settings.Quorum!))}   # with ELECTION_CLUSTER_KEY set as for this dashboard, and most of the peers have to run",
-            _ => $"{command} --store postgres   # with DATABASE_URL set as for this dashboard",
+            // The connection string may contain a password, so the command only names the variable.
+            "redis" => $"{command} --store redis   # use the same ConnectionStrings__redis as the election page",
+            "etcd" => $"{command} --store etcd   # use the same ConnectionStrings__etcd as the election page",
+            "kubernetes" => $"{command} --store kubernetes --namespace {store.Cluster!.Namespace}   # use the same KUBECONFIG as the election page",
+            "quorum" => $"{command} --store quorum --peers {Quote(Peers(settings.Quorum!))}   # use the same ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running",
+            _ => $"{command} --store postgres   # use the same DATABASE_URL as the election page",
         };
     }
 

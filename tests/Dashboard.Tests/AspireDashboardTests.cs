@@ -2,41 +2,44 @@ using System.Globalization;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>The real Aspire dashboard shows the election: who leads, what the workers say, its traces and its metrics.</summary>
+/// <summary>
+/// Verifies that the real Aspire dashboard shows the roles, console output, traces and metrics of the workers.
+/// </summary>
 [Collection("aspire"), FullTier]
 public sealed class AspireDashboardTests(AspireRun run)
 {
     [Fact]
-    public async Task The_list_of_resources_has_three_workers_and_the_role_of_each()
+    public async Task Resource_list_shows_three_workers_with_their_roles()
     {
         await run.ElectionAsync();
         var page = await run.OpenAsync("/");
 
         foreach (var name in new[] { "worker-1", "worker-2", "worker-3" })
         {
-            // The leader is asked for with each look: on a busy machine another may lead by now.
+            // The leader is queried on every attempt, because it can change on a busy machine.
             await Wait.UntilAsync<string>($"the role of {name}", AspireRun.Limit, async () =>
             {
                 var shown = await RowOf(page, name).InnerTextAsync();
                 var leader = (await run.ElectionAsync()).Leader!;
                 var expected = name == leader.NodeId ? $"leader, term {leader.Term}" : "follower";
-                return (shown.Contains(expected, StringComparison.Ordinal) ? shown : null, $"'{shown}' is shown while {leader.NodeId} leads");
+                return (shown.Contains(expected, StringComparison.Ordinal) ? shown : null, $"the row shows '{shown}' while {leader.NodeId} is the leader");
             });
         }
 
-        // With details beside it the list has no column of paths. They are no part of the picture: they have some, too.
+        // Opening the details pane hides the column of source paths. The pane contains paths too, so it is cropped out
+        // of the screenshot.
         await page.GotoAsync(run.AddressOf("/?resource=dashboard"));
         await AspireRun.Expect(page.GetByText("leader, term").First).ToBeVisibleAsync();
         await AspireRun.TakePictureAsync(page, "aspire-resources", width: 674, height: 460);
     }
 
     [Fact]
-    public async Task A_leader_that_is_told_in_its_details_to_pause_is_followed_by_another()
+    public async Task Pause_command_in_the_leaders_details_causes_a_failover()
     {
         var leader = (await run.ElectionAsync()).Leader!;
         var page = await run.OpenAsync($"/?resource={leader.NodeId}");
 
-        // The list has a menu "View options", too, before that of the details.
+        // The first "View options" menu belongs to the resource list, and the second to the details pane.
         await page.GetByTitle("View options").Nth(1).ClickAsync();
         await page.GetByRole(AriaRole.Menuitem, new() { Name = "Pause renewals" }).ClickAsync();
         var next = await run.ElectionAsync(afterTerm: leader.Term);
@@ -44,7 +47,7 @@ public sealed class AspireDashboardTests(AspireRun run)
     }
 
     [Fact]
-    public async Task The_console_of_the_leader_says_that_it_leads()
+    public async Task Console_log_of_the_leader_shows_that_it_became_leader()
     {
         var leader = (await run.ElectionAsync()).Leader!;
         var page = await run.OpenAsync($"/consolelogs/resource/{leader.NodeId}");
@@ -53,7 +56,7 @@ public sealed class AspireDashboardTests(AspireRun run)
     }
 
     [Fact]
-    public async Task A_resign_in_the_leaders_row_is_one_trace_of_both_leaders_and_requests_have_names()
+    public async Task Resign_command_produces_one_trace_across_both_leaders_and_no_unnamed_requests()
     {
         var leader = (await run.ElectionAsync()).Leader!;
         var page = await run.OpenAsync($"/?resource={leader.NodeId}");
@@ -77,11 +80,12 @@ public sealed class AspireDashboardTests(AspireRun run)
     }
 
     [Fact]
-    public async Task The_term_is_among_the_metrics_of_the_leader()
+    public async Task Metrics_of_the_leader_include_its_term()
     {
         var page = await run.OpenAsync("/");
 
-        // Opened anew with each look: Aspire ignores an instrument that it has not heard of yet, and its table may go on loading for ever.
+        // The page is reloaded on every attempt: Aspire ignores an instrument that it has not received yet, and its
+        // table can stay in the loading state indefinitely.
         await Wait.UntilAsync<string>("the term among the metrics", 2 * AspireRun.Limit, async () =>
         {
             var leader = (await run.ElectionAsync()).Leader!;

@@ -4,7 +4,9 @@ using Xunit.Sdk;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>The AppHost as `dotnet run` starts it, with the real Aspire dashboard, and a browser that is logged in there.</summary>
+/// <summary>
+/// Runs the AppHost as <c>dotnet run</c> does, with the real Aspire dashboard and a browser that is logged in to it.
+/// </summary>
 public sealed class AspireRun : IAsyncLifetime
 {
     internal static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
@@ -55,7 +57,7 @@ public sealed class AspireRun : IAsyncLifetime
         }
     }
 
-    /// <summary>A page of the dashboard, as the browser that has logged in sees it.</summary>
+    /// <summary>Opens a page of the Aspire dashboard in the logged-in browser.</summary>
     internal async Task<IPage> OpenAsync(string path)
     {
         var page = await Browser.NewPageAsync();
@@ -65,7 +67,7 @@ public sealed class AspireRun : IAsyncLifetime
 
     internal string AddressOf(string path) => new Uri(dashboard, path).ToString();
 
-    /// <summary>What a worker tells, once three of them take part and one leads.</summary>
+    /// <summary>Waits until the election has three members and a leader, and returns a worker's view of it.</summary>
     internal Task<ElectionView> ElectionAsync(long afterTerm = 0) =>
         Wait.UntilAsync<ElectionView>("three members and a leader", Limit, async () =>
         {
@@ -74,7 +76,7 @@ public sealed class AspireRun : IAsyncLifetime
             return (view is { Leader: { } leader, Members.Length: 3 } && leader.Term > afterTerm ? view : null, view.ToString());
         });
 
-    /// <summary>For the documents: without the warnings that Aspire has of this machine.</summary>
+    /// <summary>Takes a screenshot for the docs, hiding Aspire's warnings about this machine.</summary>
     internal static async Task TakePictureAsync(IPage page, string name, int width, int height)
     {
         if (!Screenshot.IsWanted) return;
@@ -106,7 +108,7 @@ public sealed class AspireRun : IAsyncLifetime
         }
     }
 
-    /// <summary>The link leads past the login page: what it shows is there to be looked at.</summary>
+    /// <summary>Opens the login link and waits for the Aspire dashboard to load.</summary>
     private async Task LogInAsync()
     {
         var page = await Browser.NewPageAsync();

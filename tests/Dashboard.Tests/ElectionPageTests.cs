@@ -3,13 +3,13 @@ using AspireElection.Dashboard.Tests.Browsing;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>What the page shows of a real election, on each store that the topology starts a server for.</summary>
+/// <summary>Tests the page against a real election, on each store for which the topology starts a server.</summary>
 public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelper output)
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     [Fact, FullTier]
-    public async Task The_page_loads_in_under_a_second()
+    public async Task Page_loads_in_under_a_second()
     {
         await run.AgreeAsync();
         await using var page = await run.OpenAsync();
@@ -21,13 +21,13 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         }
 
         output.WriteLine($"{run.Store}: loaded in {string.Join(", ", times.Select(t => $"{t:0}"))} ms");
-        // The quickest of five: a machine that is busy with something else says nothing about the page.
+        // The fastest of five loads is used, because a load on a busy machine does not measure the page.
         Assert.InRange(times.Min(), 1, s_second.TotalMilliseconds);
         page.AssertNothingWentWrong();
     }
 
     [Fact]
-    public async Task The_page_shows_the_leader_and_its_term()
+    public async Task Page_shows_the_leader_and_its_term()
     {
         var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenAsync();
@@ -39,7 +39,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
     }
 
     [Fact]
-    public async Task Killing_the_leader_with_the_button_shows_its_successor_and_the_gap()
+    public async Task Kill_button_causes_a_failover_and_the_page_shows_the_new_leader_and_the_gap()
     {
         var before = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenSettledAsync(admin: false);
@@ -49,7 +49,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         await KillButton(admin).ClickAsync();
         var shown = await page.UntilShownAsync("the next leader", s => s.Term > before.Term);
         var gap = await page.UntilShownAsync(
-            $"for how long nobody led before term {shown.Term}", s => s.Term == shown.Term && s.Transition.Contains($"term …{shown.Term % 10_000:0000}", StringComparison.Ordinal) && TellsGap(s));
+            $"the leaderless time before term {shown.Term}", s => s.Term == shown.Term && s.Transition.Contains($"term …{shown.Term % 10_000:0000}", StringComparison.Ordinal) && TellsGap(s));
         var after = (await run.AgreeAsync(afterTerm: before.Term)).Single(v => v.IsLeader);
 
         Assert.Equal((after.NodeId, after.Term), (shown.Leader, shown.Term));
@@ -60,49 +60,62 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         output.WriteLine($"{run.Store}: the new leader was shown {late.TotalMilliseconds:0} ms after its term began, the gap after {told.TotalMilliseconds:0} ms: {gap.Transition}");
         if (TimingBounds.Enforced)
         {
-            Assert.True(late < Bound, $"the new leader was shown {late.TotalMilliseconds:0} ms after its term began, which is over {Bound.TotalMilliseconds:0}");
-            Assert.True(told < Bound, $"the gap was shown {told.TotalMilliseconds:0} ms after the term began, which is over {Bound.TotalMilliseconds:0}");
+            Assert.True(late < Bound, $"the new leader was shown {late.TotalMilliseconds:0} ms after its term began, but the limit is {Bound.TotalMilliseconds:0} ms");
+            Assert.True(told < Bound, $"the gap was shown {told.TotalMilliseconds:0} ms after the term began, but the limit is {Bound.TotalMilliseconds:0} ms");
         }
 
-        var drill = await admin.UntilShowsAsync("the result of the drill", s => s.Drill.Contains($"leads in term …{after.Term % 10_000:0000}", StringComparison.Ordinal));
+        var drill = await admin.UntilShowsAsync("the result of the drill", s => s.Drill.Contains($"became leader in term …{after.Term % 10_000:0000}", StringComparison.Ordinal));
         output.WriteLine($"{run.Store}: {drill.Drill}");
         Assert.Contains(before.NodeId, drill.Drill, StringComparison.Ordinal);
         page.AssertNothingWentWrong();
         admin.AssertNothingWentWrong();
         if (!Screenshot.IsWanted || run.Store != "redis") return;
-        await admin.Page.GetByRole(AriaRole.Link, new() { Name = "1 min" }).ClickAsync();
-        await admin.UntilShowsAsync("the page of a minute", s => s.Leader == after.NodeId);
-        await Screenshot.TakeAsync(admin.Page, "election-page", height: 1100);
+        await TakeScreenshotAsync(admin, after.Term);
     }
 
-    /// <summary>A second, where each core has one thing to do; as much longer as more wait for it. The new leader needs a core, too, before there is something to show.</summary>
+    /// <summary>Adds a planned handover to the timeline and captures the page for the docs.</summary>
+    private async Task TakeScreenshotAsync(ElectionPage admin, long term)
+    {
+        // The delays give each leader a visible share of the timeline.
+        var termLength = TimeSpan.FromSeconds(12);
+        await Task.Delay(termLength);
+        await admin.Page.GetByRole(AriaRole.Button, new() { Name = "Resign" }).ClickAsync();
+        await run.AgreeAsync(afterTerm: term);
+        await Task.Delay(termLength);
+        await admin.Page.Mouse.MoveAsync(0, 0);
+        await Screenshot.TakeAsync(admin.Page, "election-page", height: 1200);
+    }
+
+    /// <summary>
+    /// One second, scaled by the load per core. The new leader also needs CPU time before there is anything to show.
+    /// </summary>
     private static TimeSpan Bound => s_second * Math.Max(1, BusyOnes() / Environment.ProcessorCount);
 
-    /// <summary>How many threads of this machine ran or wanted to in the last minute.</summary>
+    /// <summary>The one-minute load average of this machine.</summary>
     private static double BusyOnes() =>
         double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture);
 
-    private static ILocator KillButton(ElectionPage page) => page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill the process" });
+    private static ILocator KillButton(ElectionPage page) => page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" });
 
-    /// <summary>As in: node-2 led 1.9 s later.</summary>
+    /// <summary>Whether the newest transition includes its gap, as in "node-2 took over after 1.9 s".</summary>
     private static bool TellsGap(Shown shown) => GapInWords().IsMatch(shown.Transition);
 
-    [GeneratedRegex(@" led [0-9.a-z ]+ m?s later")]
+    [GeneratedRegex(@" took over after [0-9.a-z ]+ m?s")]
     private static partial Regex GapInWords();
 
     [Fact]
-    public async Task A_store_that_is_stopped_is_told_and_so_is_its_return()
+    public async Task Page_reports_a_store_outage_and_the_recovery()
     {
         await using var page = await run.OpenSettledAsync();
 
         await run.CommandServerAsync(KnownResourceCommands.StopCommand);
-        var away = await page.UntilShownAsync("the store is away", s => s.Condition == "unreachable");
+        var away = await page.UntilShownAsync("the store is unavailable", s => s.Condition == "unreachable");
         Assert.Contains(run.Store, away.Sentence, StringComparison.Ordinal);
         await run.CommandServerAsync(KnownResourceCommands.StartCommand);
         var back = await page.UntilShownAsync(
-            "somebody leads again", s => s.Leader is not ("" or "nobody") && s.Condition is "fine" or "attention", since: away.When);
+            "there is a leader again", s => s.Leader is not ("" or "none") && s.Condition is "fine" or "attention", since: away.When);
 
-        output.WriteLine($"{run.Store}: away from {away.When:HH:mm:ss.fff} to {back.When:HH:mm:ss.fff}");
+        output.WriteLine($"{run.Store}: unavailable from {away.When:HH:mm:ss.fff} to {back.When:HH:mm:ss.fff}");
         page.AssertNothingWentWrong();
     }
 }

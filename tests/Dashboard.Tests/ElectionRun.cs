@@ -25,10 +25,10 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     /// <summary>The read-only address of the election page.</summary>
     internal Uri Page => Topology.Application.GetEndpoint("dashboard", "http");
 
-    /// <summary>What the admin link gives: it works once, and the tests share what it gave.</summary>
+    /// <summary>The admin key. The admin link works only once, so the tests share the key that it issued.</summary>
     private string Key { get; set; } = "";
 
-    /// <summary>A link that opens the drills in one more browser.</summary>
+    /// <summary>Creates an admin link for another browser.</summary>
     internal async Task<Uri> NewAdminLinkAsync()
     {
         using var http = new HttpClient();
@@ -39,7 +39,7 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
 
     public async ValueTask InitializeAsync()
     {
-        // The AppHost is inside this process and the workers inherit from it.
+        // The AppHost runs in this process, and the workers inherit its environment.
         Environment.SetEnvironmentVariable("LEASE_DURATION", leaseDuration);
         Environment.SetEnvironmentVariable("ELECTION_ADMIN_TOKEN", WorkersToken);
         Environment.SetEnvironmentVariable("DASHBOARD_ADMIN_TOKEN", PageToken);
@@ -63,13 +63,17 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
         }
     }
 
-    /// <summary>Each test begins with three workers that agree, whatever the one before it did.</summary>
+    /// <summary>
+    /// Waits until all three workers agree on the leader, so that a test is unaffected by the previous one.
+    /// </summary>
     internal Task<IReadOnlyList<ElectionView>> AgreeAsync(long afterTerm = 0) => Topology.AgreeAsync(replicas: 3, afterTerm);
 
     internal Task<ElectionPage> OpenAsync(int width = 1280, ColorScheme scheme = ColorScheme.Light, bool script = true, string? extra = null) =>
         ElectionPage.OpenAsync(Chromium, Page, width, scheme, script, extra);
 
-    /// <summary>The page of now, on which everybody stands who is here; for an admin, with all its forms.</summary>
+    /// <summary>
+    /// Opens the live page and waits until it shows the leader, all members and, for an admin, the forms.
+    /// </summary>
     internal async Task<ElectionPage> OpenSettledAsync(int width = 1280, ColorScheme scheme = ColorScheme.Light, bool admin = true)
     {
         var views = await AgreeAsync();
@@ -80,7 +84,7 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
         return page;
     }
 
-    /// <summary>Stops or starts the server of the store, as somebody would in the Aspire dashboard.</summary>
+    /// <summary>Stops or starts the store's server with the command that the Aspire dashboard uses.</summary>
     internal async Task CommandServerAsync(string command)
     {
         var server = await Topology.Application.ResourceNotifications.WaitForResourceAsync(store, _ => true).WaitAsync(TimingBounds.Generous);
@@ -88,14 +92,16 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
         Assert.True(result.Success, result.Message);
     }
 
-    /// <summary>Sends a signal to a replica, and first to what started it: that would look after it.</summary>
+    /// <summary>
+    /// Sends a signal to a replica. Its parent process is signaled first, because it would otherwise react.
+    /// </summary>
     internal async Task SignalAsync(int signal, string replica)
     {
         var started = await Topology.ProcessIdAsync("worker", replica);
         LinuxProcess.Send([started, .. LinuxProcess.Below(started)], signal);
     }
 
-    /// <summary>The server of the store with all that it has started, without the script that looks after it.</summary>
+    /// <summary>Returns the store's server process and its children, without the wrapper script.</summary>
     internal async Task<IReadOnlyList<int>> ServerProcessesAsync() => LinuxProcess.Below(await Topology.ProcessIdAsync(store));
 
     [GeneratedRegex("name=\"key\" value=\"([0-9a-f]+)\"")]

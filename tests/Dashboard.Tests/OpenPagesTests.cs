@@ -2,7 +2,7 @@ using AspireElection.Dashboard.Tests.Browsing;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>Pages that are left open: many of them, hidden ones, and one in which somebody reads while it follows.</summary>
+/// <summary>Tests pages that stay open: many pages, hidden pages, and user state during live updates.</summary>
 [Collection("redis")]
 public sealed class OpenPagesTests(RedisRun run)
 {
@@ -10,7 +10,7 @@ public sealed class OpenPagesTests(RedisRun run)
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
     [Fact, FullTier]
-    public async Task Pages_that_nobody_sees_keep_no_other_from_loading()
+    public async Task Hidden_pages_release_their_connections_so_that_another_page_can_load()
     {
         await run.AgreeAsync();
         await using var first = await run.OpenAsync();
@@ -29,28 +29,28 @@ public sealed class OpenPagesTests(RedisRun run)
     }
 
     [Fact, FullTier]
-    public async Task A_page_that_nobody_sees_looks_from_time_to_time()
+    public async Task Hidden_page_polls_and_resumes_live_updates_when_it_becomes_visible()
     {
         await run.AgreeAsync();
         await using var first = await run.OpenAsync();
         await FollowsAsync(first.Page);
         await HideAsync(first.Page, true);
 
-        // Its title and icon tell of the election, so it does not merely stop.
-        await UntilAsync("a look after a rest", seen => seen.Zip(seen.Skip(1)).Any(s => s.Second.At - s.First.At > 8_000));
+        // A hidden page keeps polling, because its title and icon show the status of the election.
+        await UntilAsync("a poll after an idle period", seen => seen.Zip(seen.Skip(1)).Any(s => s.Second.At - s.First.At > 8_000));
         await HideAsync(first.Page, false);
         var shown = DateTimeOffset.UtcNow;
-        await UntilAsync("it follows again", seen => seen.Where(s => s.When > shown).Take(4).ToList() is { Count: 4 } four && four[3].At - four[0].At < 8_000);
+        await UntilAsync("live updates resume", seen => seen.Where(s => s.When > shown).Take(4).ToList() is { Count: 4 } four && four[3].At - four[0].At < 8_000);
 
         Task<string> UntilAsync(string what, Func<Shown[], bool> wanted) => Wait.UntilAsync<string>(what, s_limit, async () =>
         {
-            var seen = await first.AskAsync<Shown[]>("window.seen");
+            var seen = await first.AskAsync<Shown[]>("window.states");
             return (wanted(seen) ? "yes" : null, $"{seen.Length} renderings, the last ones at {string.Join(", ", seen.TakeLast(4).Select(s => s.When.ToString("HH:mm:ss.fff", null)))}");
         });
     }
 
     [Fact, FullTier]
-    public async Task A_page_too_many_is_told_so_and_follows_once_there_is_room()
+    public async Task Page_over_the_connection_limit_shows_the_error_and_connects_when_a_slot_is_free()
     {
         await run.AgreeAsync();
         using var http = new HttpClient { Timeout = s_limit };
@@ -62,8 +62,8 @@ public sealed class OpenPagesTests(RedisRun run)
 
             Assert.Equal(System.Net.HttpStatusCode.ServiceUnavailable, others[^1].StatusCode);
             await using var page = await run.OpenAsync();
-            await AspireRun.Expect(page.Page.Locator("#gone")).ToContainTextAsync("200 pages are open already; close one. What you see is of ");
-            Assert.Equal("? not followed any more", await page.Page.TitleAsync());
+            await AspireRun.Expect(page.Page.Locator("#gone")).ToContainTextAsync("The limit of 200 open pages has been reached. Close another page. Showing data from ");
+            Assert.Equal("? live updates rejected", await page.Page.TitleAsync());
 
             others.ForEach(o => o.Dispose());
             await FollowsAsync(page.Page);
@@ -76,25 +76,26 @@ public sealed class OpenPagesTests(RedisRun run)
     }
 
     [Fact]
-    public async Task An_error_that_somebody_reads_stays_open_and_in_focus_while_rows_come_and_go()
+    public async Task Expanded_job_error_stays_open_and_focused_when_rows_are_added_and_removed()
     {
-        // The silent page keeps what it was first served, so the page application must already know the jobs.
+        // A page with a fake event source keeps its initial HTML, so the server must already have read the jobs.
         await using var live = await run.OpenSettledAsync(admin: false);
         await AspireRun.Expect(live.Page.Locator("tr[id^='job-']").Nth(2)).ToBeVisibleAsync();
         await using var page = await run.OpenAsync(extra: Script.SilentStream);
         await page.Page.EvaluateAsync("""
             () => {
-              const error = job => `<tr role="row" class="error" id="${job.id.replace("job-", "error-")}"><td role="cell" colspan="8"><details><summary>error</summary><pre>it</pre></details></td></tr>`;
+              const error = job => `<tr role="row" class="error" id="${job.id.replace("job-", "error-")}">`
+                + `<td role="cell" colspan="8"><details><summary>error</summary><pre>it</pre></details></td></tr>`;
               const jobs = root => [...root.querySelectorAll('tr[id^="job-"]')];
-              window.fail = (board, place) => jobs(board).at(place).insertAdjacentHTML("afterend", error(jobs(board).at(place)));
-              window.mend = (board, place) => jobs(board).at(place).nextElementSibling.remove();
+              window.fail = (board, i) => jobs(board).at(i).insertAdjacentHTML("afterend", error(jobs(board).at(i)));
+              window.recover = (board, i) => jobs(board).at(i).nextElementSibling.remove();
               render(board => { fail(board, 0); fail(board, 1); fail(board, -1); });
               window.read = jobs(document).at(-1).nextElementSibling.querySelector("details");
               read.open = true;
               read.querySelector("summary").focus();
             }
             """);
-        foreach (var change in new[] { "mend(board, 0)", "fail(board, 0)", "mend(board, 1)", "board.querySelector('.known').insertAdjacentHTML('beforebegin', '<div class=trouble><p>away</p></div>')", "board.querySelector('.trouble').remove()" })
+        foreach (var change in new[] { "recover(board, 0)", "fail(board, 0)", "recover(board, 1)", "board.querySelector('.election-state').insertAdjacentHTML('beforebegin', '<div class=store-error><p>outage</p></div>')", "board.querySelector('.store-error').remove()" })
         {
             await page.Page.EvaluateAsync($"() => render(board => {{ {change}; }})");
             Assert.Equal("shown, open, in focus", await page.AskAsync<string>(
@@ -106,7 +107,7 @@ public sealed class OpenPagesTests(RedisRun run)
     }
 
     [Fact]
-    public async Task The_admin_link_opens_the_drills_from_another_site_too_and_they_stay_open_without_a_cookie()
+    public async Task Admin_link_works_from_another_site_and_access_survives_a_reload_without_a_cookie()
     {
         var link = await run.NewAdminLinkAsync();
         await using var page = await run.OpenAsync();
@@ -117,7 +118,7 @@ public sealed class OpenPagesTests(RedisRun run)
         }));
         await page.Page.GotoAsync("http://elsewhere.example/");
         await page.Page.GetByRole(AriaRole.Link).ClickAsync();
-        var kill = page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill the process" });
+        var kill = page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" });
         await AspireRun.Expect(kill).ToBeVisibleAsync();
         await page.Page.WaitForURLAsync(run.Page.ToString());
         await page.Page.ReloadAsync();
@@ -127,7 +128,7 @@ public sealed class OpenPagesTests(RedisRun run)
 
     private static Task FollowsAsync(IPage page) => AspireRun.Expect(page.Locator("#link-text")).ToHaveTextAsync("live");
 
-    /// <summary>As when another tab is chosen, or this one again: this browser has no tabs, and shows each page.</summary>
+    /// <summary>Simulates a tab switch. The headless browser has no tabs and treats every page as visible.</summary>
     private static async Task HideAsync(IPage page, bool hidden) => await page.EvaluateAsync($$"""
         () => {
           Object.defineProperty(document, "hidden", { configurable: true, get: () => {{(hidden ? "true" : "false")}} });

@@ -3,7 +3,9 @@ using System.Net.Http.Json;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>Asks each worker many times a second whether it leads, past page, store and history.</summary>
+/// <summary>
+/// Measures leaderless time independently of the page, the store and the history, by polling each worker directly.
+/// </summary>
 internal sealed class OutsideRecorder : IAsyncDisposable
 {
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(20);
@@ -14,13 +16,16 @@ internal sealed class OutsideRecorder : IAsyncDisposable
 
     public OutsideRecorder(IEnumerable<ElectionView> workers) => asking = Task.WhenAll(workers.Select(w => Task.Run(() => AskAsync(w))));
 
-    /// <summary>From the last moment at which somebody led in a term up to this one, to the first one at which somebody does in a later term.</summary>
+    /// <summary>
+    /// Waits for the gap between the last observation of a leader in <paramref name="term"/> and the first observation
+    /// of a leader in a later term.
+    /// </summary>
     public Task<Gap> AfterAsync(long term) => Wait.UntilAsync<Gap>($"a leader after term {term}", TimeSpan.FromSeconds(60), () =>
     {
         var seen = led.ToArray();
         var next = seen.Where(s => s.Term > term).OrderBy(s => s.At).FirstOrDefault();
         var last = seen.Where(s => s.Term == term).Max(s => (DateTimeOffset?)s.At);
-        return Task.FromResult((next.Node is null || last is null ? null : new Gap(last.Value, next.At, next.Node, next.Term), $"{seen.Length} answers of a leader"));
+        return Task.FromResult((next.Node is null || last is null ? null : new Gap(last.Value, next.At, next.Node, next.Term), $"{seen.Length} responses from a leader"));
     });
 
     public async ValueTask DisposeAsync()
@@ -44,13 +49,13 @@ internal sealed class OutsideRecorder : IAsyncDisposable
             }
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException or System.Text.Json.JsonException)
             {
-                // It is dead or stands still.
+                // The worker is dead or frozen.
             }
         }
     }
 }
 
-/// <summary>When nobody led.</summary>
+/// <summary>A period without a leader, and the leader and term that ended it.</summary>
 internal sealed record Gap(DateTimeOffset From, DateTimeOffset To, string Next, long Term)
 {
     public TimeSpan Length => To - From;

@@ -2,23 +2,25 @@ using AspireElection.Dashboard.Tests.Browsing;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>The page on a small and on a large screen, in light and dark, by keyboard, by screen reader, and without script.</summary>
+/// <summary>
+/// Tests the page on small and large screens, in both color schemes, by keyboard, with axe-core and without JavaScript.
+/// </summary>
 [Collection("redis")]
 public sealed class PageForEverybodyTests(RedisRun run, ITestOutputHelper output)
 {
     [Theory]
     [InlineData(360, ColorScheme.Dark)]
     [InlineData(1600, ColorScheme.Light)]
-    public async Task Everything_fits_can_be_read_and_has_a_name(int width, ColorScheme scheme)
+    public async Task Page_has_no_overflow_low_contrast_or_accessibility_violations(int width, ColorScheme scheme)
     {
         await using var page = await run.OpenSettledAsync(width, scheme);
 
-        Findings.AssertNone("reaches over the edge", await page.AskAsync<string[]>("reader.sideways()"));
+        Findings.AssertNone("Horizontal overflow", await page.AskAsync<string[]>("reader.horizontalOverflow()"));
         var contrast = await page.AskAsync<Contrast>("reader.contrast()");
-        output.WriteLine($"{width} px, {scheme}: {contrast.Count} texts, least contrast {contrast.Least:0.00} : 1");
-        Assert.True(contrast.Count > 40, $"only {contrast.Count} texts were looked at");
-        Findings.AssertNone("too little contrast", contrast.Found);
-        Findings.AssertNone("accessibility", await Accessibility.ViolationsAsync(page));
+        output.WriteLine($"{width} px, {scheme}: {contrast.Count} texts, minimum contrast {contrast.Min:0.00} : 1");
+        Assert.True(contrast.Count > 40, $"only {contrast.Count} texts were checked");
+        Findings.AssertNone("Insufficient contrast", contrast.Found);
+        Findings.AssertNone("Accessibility violations", await Accessibility.ViolationsAsync(page));
         page.AssertNothingWentWrong();
     }
 
@@ -26,10 +28,28 @@ public sealed class PageForEverybodyTests(RedisRun run, ITestOutputHelper output
     [InlineData(360, ColorScheme.Light)]
     [InlineData(1600, ColorScheme.Dark)]
     public Task Layout_contrast_and_accessibility_hold_in_the_other_color_scheme(int width, ColorScheme scheme) =>
-        Everything_fits_can_be_read_and_has_a_name(width, scheme);
+        Page_has_no_overflow_low_contrast_or_accessibility_violations(width, scheme);
+
+    [Theory]
+    [InlineData(1280, 720, true)]
+    [InlineData(1280, 720, false)]
+    [InlineData(360, 640, true)]
+    [InlineData(360, 640, false)]
+    public async Task Failover_tests_and_the_status_are_visible_without_scrolling(int width, int height, bool admin)
+    {
+        await using var page = await run.OpenSettledAsync(width, admin: admin);
+        await page.Page.SetViewportSizeAsync(width, height);
+
+        var tests = page.Page.GetByRole(AriaRole.Region, new() { Name = "Failover tests", Exact = true });
+        await AspireRun.Expect(tests).ToBeInViewportAsync(new() { Ratio = 1 });
+        await AspireRun.Expect(page.Page.Locator("h1")).ToBeInViewportAsync(new() { Ratio = 1 });
+        await AspireRun.Expect(tests).ToContainTextAsync(admin ? "Kill process" : "open the dashboard-admin: link");
+        await Screenshot.TakeAsync(page.Page, $"TMP-{width}-{admin}", height);
+        page.AssertNothingWentWrong();
+    }
 
     [Fact]
-    public async Task Everything_is_reached_by_keyboard_and_the_focus_is_seen()
+    public async Task Every_control_is_reachable_by_keyboard_and_has_a_visible_focus_ring()
     {
         await using var page = await run.OpenSettledAsync();
         var wanted = await page.AskAsync<Target[]>("reader.focusables()");
@@ -42,21 +62,21 @@ public sealed class PageForEverybodyTests(RedisRun run, ITestOutputHelper output
             foreach (var focus in await page.AskAsync<Focus[]>("reader.focused()")) reached[focus.Id] = focus;
         }
 
-        output.WriteLine($"{reached.Count} places by keyboard, of {wanted.Length}: {string.Join("; ", reached.Values.Select(f => $"{f.Name} {f.Ring:0.0}"))}");
-        // The row of a node that was killed before leaves the list meanwhile.
+        output.WriteLine($"{reached.Count} of {wanted.Length} controls reached by keyboard: {string.Join("; ", reached.Values.Select(f => $"{f.Name} {f.Ring:0.0}"))}");
+        // The row of a node that an earlier test killed may have disappeared in the meantime.
         var left = (await page.AskAsync<Target[]>("reader.focusables()")).Select(t => t.Id).ToHashSet();
         wanted = [.. wanted.Where(w => left.Contains(w.Id))];
         Assert.NotEmpty(wanted);
         Assert.All(wanted, w => Assert.True(reached.ContainsKey(w.Id), $"not reached: {w.Name}"));
-        Assert.All(reached.Values, f => Assert.True(f.Ring >= 3, $"the focus is not seen: {f}"));
+        Assert.All(reached.Values, f => Assert.True(f.Ring >= 3, $"the focus ring is not visible: {f}"));
         page.AssertNothingWentWrong();
     }
 
     [Fact]
-    public async Task Without_script_the_present_state_is_shown()
+    public async Task Page_shows_the_current_state_without_JavaScript()
     {
         var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
-        // This page is rendered only once, and the dashboard can learn of a new leader later than the workers do.
+        // This page is rendered only once, and its server can learn of a new leader later than the workers do.
         await run.Topology.WaitUntilPageShowsAsync(leader);
         await using var page = await run.OpenAsync(script: false);
 
@@ -64,11 +84,11 @@ public sealed class PageForEverybodyTests(RedisRun run, ITestOutputHelper output
         Assert.Contains(leader.NodeId, board, StringComparison.Ordinal);
         Assert.Contains($"…{leader.Term % 10_000:0000}", board, StringComparison.Ordinal);
         Assert.Contains(leader.NodeId, await page.Page.Locator("h1").InnerTextAsync(), StringComparison.Ordinal);
-        Assert.Contains("Without script", await page.Page.Locator("noscript").InnerTextAsync(), StringComparison.Ordinal);
+        Assert.Contains("Without JavaScript", await page.Page.Locator("noscript").InnerTextAsync(), StringComparison.Ordinal);
         page.AssertNothingWentWrong();
     }
 
-    private sealed record Contrast(double Least, int Count, string[] Found);
+    private sealed record Contrast(double Min, int Count, string[] Found);
 
     private sealed record Target(int Id, string Name);
 

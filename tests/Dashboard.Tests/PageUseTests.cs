@@ -1,11 +1,11 @@
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>What people do on the page, and that it stays under their hands while it follows.</summary>
+/// <summary>Tests user interactions, and that live updates do not disturb them.</summary>
 [Collection("redis")]
 public sealed class PageUseTests(RedisRun run)
 {
     [Fact]
-    public async Task A_run_whose_bar_is_chosen_is_told_and_stays_so()
+    public async Task Selected_job_run_shows_its_details_and_stays_selected_during_updates()
     {
         await using var page = await run.OpenSettledAsync(admin: false);
         var bars = page.Page.Locator("fieldset.bars", new() { HasText = "alerts" });
@@ -14,7 +14,7 @@ public sealed class PageUseTests(RedisRun run)
         var told = bars.Locator("p:visible");
         await AspireRun.Expect(told).ToContainTextAsync("done on worker-");
         var text = await told.InnerTextAsync();
-        // Not by their number: only the last runs have a bar.
+        // Counting the bars would not detect a new run, because only the most recent runs have one.
         var newest = await bars.Locator("label").Last.GetAttributeAsync("for");
         await Wait.UntilAsync<string>("another run", TimingBounds.Limit(TimeSpan.FromSeconds(30)), async () => (await bars.Locator("label").Last.GetAttributeAsync("for") != newest ? "yes" : null, "no other run"));
         Assert.Equal(text, await told.InnerTextAsync());
@@ -22,15 +22,16 @@ public sealed class PageUseTests(RedisRun run)
     }
 
     [Fact]
-    public async Task A_job_runs_by_its_button_and_the_focus_stays_there()
+    public async Task Run_now_button_starts_the_job_and_keeps_the_focus()
     {
         await using var page = await run.OpenSettledAsync();
         var button = page.Page.GetByRole(AriaRole.Button, new() { Name = "Run now stale-members" });
         var number = await FormNumberAsync();
         await button.FocusAsync();
         await page.Page.Keyboard.PressAsync("Enter");
-        await page.UntilShowsAsync("the job that was asked for", s => s.Drill.Contains("Run now: stale-members", StringComparison.Ordinal) && s.Drill.Contains("runs it", StringComparison.Ordinal));
-        // A form can be submitted only once. Its new number arrives in a separate request, possibly after the drill is shown.
+        await page.UntilShowsAsync("the job request is accepted", s => s.Drill.Contains("Run now: stale-members", StringComparison.Ordinal) && s.Drill.Contains("accepted the job", StringComparison.Ordinal));
+        // A form can be submitted only once. Its new nonce arrives in a separate request, possibly after the drill is
+        // shown.
         await Wait.UntilAsync<string>("a renewed form", AspireRun.Limit, async () => (await FormNumberAsync() != number ? "yes" : null, "the form is unchanged"));
         await AspireRun.Expect(button).ToBeFocusedAsync();
         await page.Page.Keyboard.PressAsync("Enter");
@@ -41,20 +42,20 @@ public sealed class PageUseTests(RedisRun run)
     }
 
     [Fact]
-    public async Task Nobody_is_killed_before_the_question_is_answered()
+    public async Task Kill_button_does_nothing_if_the_confirmation_is_dismissed()
     {
         var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenSettledAsync();
         page.Says = false;
         var drills = await page.Page.Locator("[data-drill]").CountAsync();
-        await page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill the process" }).ClickAsync();
-        Assert.Contains("Kill the process?", Assert.Single(page.Questions), StringComparison.Ordinal);
+        await page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" }).ClickAsync();
+        Assert.Contains("Kill process?", Assert.Single(page.Questions), StringComparison.Ordinal);
         Assert.Equal(drills, await page.Page.Locator("[data-drill]").CountAsync());
         Assert.Equal(leader.Term, (await run.AgreeAsync()).Single(v => v.IsLeader).Term);
     }
 
     [Fact]
-    public async Task The_first_stop_of_the_keyboard_leads_past_the_header()
+    public async Task First_tab_stop_is_a_link_that_skips_to_the_elections()
     {
         await using var page = await run.OpenSettledAsync(admin: false);
         await page.Page.Keyboard.PressAsync("Tab");

@@ -5,7 +5,7 @@ using AspireElection.Tests.Machine;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>What the page says in trouble, held against what an outside recorder saw.</summary>
+/// <summary>Injects faults and compares the gap that the page reports with an independent measurement.</summary>
 public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper output)
 {
     private static readonly TimeSpan s_tolerance = TimeSpan.FromSeconds(0.5);
@@ -13,11 +13,11 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
     private static readonly TimeSpan s_long = TimeSpan.FromSeconds(7);
 
     [Fact]
-    public Task The_gap_after_a_killed_leader_is_the_one_that_was_seen() => CompareAsync(leader => run.SignalAsync(Signal.Kill, leader.NodeId));
+    public Task Gap_after_a_killed_leader_matches_the_measured_gap() => CompareAsync(leader => run.SignalAsync(Signal.Kill, leader.NodeId));
 
-    /// <summary>The page is amber while the lease runs, and counts down.</summary>
+    /// <summary>The page shows a warning and a countdown until the lease expires.</summary>
     [Fact]
-    public async Task A_leader_that_stands_still_is_doubted_at_once_and_its_gap_is_the_one_that_was_seen()
+    public async Task Frozen_leader_is_flagged_before_its_lease_expires_and_the_gap_matches_the_measured_gap()
     {
         var replica = "";
         var since = DateTimeOffset.MaxValue;
@@ -32,8 +32,8 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
                 },
                 async (page, leader) =>
                 {
-                    var doubted = await page.UntilShownAsync("the page doubts the leader", s => s.Condition == "attention" && s.Board.Contains("nother leads in at most", StringComparison.Ordinal), since);
-                    output.WriteLine($"{run.Store}: amber {(doubted.When - since).TotalMilliseconds:0} ms after the leader stood still: {doubted.Sentence}");
+                    var doubted = await page.UntilShownAsync("a warning about the leader", s => s.Condition == "attention" && s.Board.Contains("ailover occurs within", StringComparison.Ordinal), since);
+                    output.WriteLine($"{run.Store}: warning shown {(doubted.When - since).TotalMilliseconds:0} ms after the leader froze: {doubted.Sentence}");
                     Assert.Contains(leader.NodeId, doubted.Sentence, StringComparison.Ordinal);
                     Assert.InRange(doubted.When - since, TimeSpan.Zero, TimeSpan.FromSeconds(1.9));
                 });
@@ -45,7 +45,7 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
     }
 
     [Fact]
-    public Task The_gap_while_the_server_stood_still_is_the_one_that_was_seen() => CompareAsync(async _ =>
+    public Task Gap_during_a_frozen_store_server_matches_the_measured_gap() => CompareAsync(async _ =>
     {
         var server = await run.ServerProcessesAsync();
         LinuxProcess.Send(server, Signal.Stop);
@@ -54,7 +54,7 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
     });
 
     [Fact]
-    public Task The_gap_while_the_server_was_restarted_is_the_one_that_was_seen() => CompareAsync(async _ =>
+    public Task Gap_during_a_store_server_restart_matches_the_measured_gap() => CompareAsync(async _ =>
     {
         await run.CommandServerAsync(KnownResourceCommands.StopCommand);
         await Task.Delay(s_long);
@@ -63,8 +63,8 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
 
     private async Task CompareAsync(Func<ElectionView, Task> trouble, Func<ElectionPage, ElectionView, Task>? meanwhile = null)
     {
-        // The trouble before this one may go on for a while.
-        var views = await Wait.UntilAsync<IReadOnlyList<ElectionView>>("a leader that stays", TimeSpan.FromMinutes(2), async () =>
+        // The election may still be recovering from the previous test's fault.
+        var views = await Wait.UntilAsync<IReadOnlyList<ElectionView>>("a stable leader", TimeSpan.FromMinutes(2), async () =>
         {
             var agreed = await run.AgreeAsync();
             var since = agreed.Single(v => v.IsLeader).Leader!.Since;
@@ -73,7 +73,7 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
         var leader = views.Single(v => v.IsLeader);
         await using var page = await run.OpenSettledAsync(admin: false);
         await using var recorder = new OutsideRecorder(views);
-        await page.UntilShowsAsync("the election is led", s => s.Condition is "fine" or "attention");
+        await page.UntilShowsAsync("the election has a leader", s => s.Condition is "fine" or "attention");
         await trouble(leader);
         if (meanwhile is not null) await meanwhile(page, leader);
         var seen = await recorder.AfterAsync(leader.Term);
@@ -81,7 +81,7 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
             "the gap in the history", s => s.Term >= seen.Term && GapInWords().IsMatch(s.Transition) && s.Transition.Contains(leader.NodeId, StringComparison.Ordinal));
         using var http = new HttpClient();
         var incident = await http.GetStringAsync(new Uri(run.Page, $"/incident.md?term={seen.Term}"));
-        output.WriteLine($"{run.Store}: nobody led for {seen.Length.TotalSeconds:0.000} s; the page: {shown.Transition}; {incident.Split('\n')[1]}");
+        output.WriteLine($"{run.Store}: no leader for {seen.Length.TotalSeconds:0.000} s; the page: {shown.Transition}; {incident.Split('\n')[1]}");
 
         Assert.InRange(LengthIn(GapInWords().Match(shown.Transition)) - seen.Length, -s_tolerance, s_tolerance);
         Assert.InRange(LengthIn(GapInIncident().Match(incident)) - seen.Length, -s_tolerance, s_tolerance);
@@ -90,11 +90,11 @@ public abstract partial class TroubleTests(ElectionRun run, ITestOutputHelper ou
     private static TimeSpan LengthIn(Match gap) =>
         TimeSpan.FromSeconds(double.Parse(gap.Groups[1].Value, CultureInfo.InvariantCulture) / (gap.Groups[2].Value == "ms" ? 1000 : 1));
 
-    /// <summary>As in: worker-1 fell silent; worker-2 led at least 7.3 s later.</summary>
-    [GeneratedRegex(@" led (?:again )?(?:at least )?([0-9.]+) (m?s) later")]
+    /// <summary>Matches text such as "worker-2 took over after at least 7.3 s".</summary>
+    [GeneratedRegex(@" (?:took over|became leader again) after (?:at least )?([0-9.]+) (m?s)")]
     private static partial Regex GapInWords();
 
-    [GeneratedRegex(@"Nobody led for \*\*(?:at least )?([0-9.]+) (m?s)\*\*")]
+    [GeneratedRegex(@"No leader for \*\*(?:at least )?([0-9.]+) (m?s)\*\*")]
     private static partial Regex GapInIncident();
 }
 

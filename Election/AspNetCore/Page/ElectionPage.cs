@@ -8,14 +8,17 @@ using Microsoft.AspNetCore.Components.Web;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>The page with all that it needs. Its services are its own, so that the application that shows it has to add none.</summary>
+/// <summary>
+/// The election page and its services. It has a private service provider, so the hosting application does not need to
+/// register anything.
+/// </summary>
 internal sealed class ElectionPage : IAsyncDisposable
 {
     private readonly ServiceProvider _services;
 
-    /// <param name="settings">What it shows.</param>
-    /// <param name="storeOf">Where an election lives.</param>
-    /// <param name="host">The services of the application.</param>
+    /// <param name="settings">The settings of the page.</param>
+    /// <param name="storeOf">Returns the store of an election.</param>
+    /// <param name="host">The services of the hosting application.</param>
     public ElectionPage(PageSettings settings, Func<string, IElectionStore> storeOf, IServiceProvider host)
     {
         var lifetime = host.GetRequiredService<IHostApplicationLifetime>();
@@ -45,7 +48,7 @@ internal sealed class ElectionPage : IAsyncDisposable
     public T Get<T>()
         where T : notnull => _services.GetRequiredService<T>();
 
-    /// <summary>A component as a whole answer.</summary>
+    /// <summary>Renders a component as a complete HTML response.</summary>
     public async Task<IResult> ShowAsync<T>(int status, params (string Name, object? Value)[] parameters)
         where T : IComponent
     {

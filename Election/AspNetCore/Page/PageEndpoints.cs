@@ -7,7 +7,7 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Where the page and what belongs to it is found.</summary>
+/// <summary>Maps the routes of the election page and its assets.</summary>
 internal static class PageEndpoints
 {
     private static readonly Assembly OwnAssembly = typeof(PageEndpoints).Assembly;
@@ -32,7 +32,8 @@ internal static class PageEndpoints
 
     private static async Task<IResult> ShowAsync(HttpContext http, ElectionPage page)
     {
-        // All its links are relative, and so is this one: a proxy may have taken off the beginning of the path.
+        // The page's links are relative and need the trailing slash. The redirect is relative too, because a reverse
+        // proxy may have stripped a path prefix.
         if (!http.Request.Path.Value!.EndsWith('/'))
             return Results.Redirect($"{http.Request.Path.Value![(http.Request.Path.Value.LastIndexOf('/') + 1)..]}/{http.Request.QueryString}");
         page.Get<Watches>().Viewers.Look();

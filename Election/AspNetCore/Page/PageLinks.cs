@@ -4,30 +4,32 @@ using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Addresses of the page and of what belongs to it, relative to the page: it may lie anywhere in an application.</summary>
+/// <summary>Builds the page's links. They are relative, because an application can map the page to any path.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PageLinks
 {
     public const string Incident = "incident.md";
 
-    /// <summary>The present.</summary>
+    /// <summary>Returns the link to the live view.</summary>
     public static string Now(TimelineRange range) => range == TimelineRange.Default ? "./" : $"./?range={range.Name}";
 
-    /// <summary>The same with another range, at the lane of one election.</summary>
+    /// <summary>Returns the link to the current view with another range, anchored at one election's timeline.</summary>
     public static string Ranged(PageView view, TimelineRange range, string election) =>
         (view.At is { } at ? Still(at, view.Election, range) : $"./?range={range.Name}") + $"#timeline-{election}";
 
-    /// <summary>A moment as a still picture.</summary>
+    /// <summary>Returns the link to the state at a past time.</summary>
     public static string Still(DateTimeOffset at, string? election, TimelineRange range) =>
         $"./?at={Milliseconds(at)}"
         + (election is null ? "" : $"&election={Uri.EscapeDataString(election)}")
         + (range == TimelineRange.Default ? "" : $"&range={range.Name}");
 
-    /// <summary>Three lines of Markdown about a transition.</summary>
+    /// <summary>Returns the link to the incident summary of the transition that started a term.</summary>
     public static string IncidentOf(string election, long term) =>
         $"{Incident}?election={Uri.EscapeDataString(election)}&term={term.ToString(CultureInfo.InvariantCulture)}";
 
-    /// <summary>Rounded up: a moment cut down would lie before the transition that it points to.</summary>
+    /// <summary>
+    /// Formats a time, rounded up to the millisecond. Rounding down would link to a time before the transition.
+    /// </summary>
     private static string Milliseconds(DateTimeOffset at) => at.UtcDateTime
         .AddTicks((TimeSpan.TicksPerMillisecond - at.UtcTicks % TimeSpan.TicksPerMillisecond) % TimeSpan.TicksPerMillisecond)
         .ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);

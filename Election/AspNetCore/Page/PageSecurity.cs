@@ -1,6 +1,6 @@
 namespace AspireElection.Dashboard;
 
-/// <summary>What a browser may do with the page: show it with its own style and script, send its own forms to it, and nothing else.</summary>
+/// <summary>Adds the security headers. The page may load only its own assets and submit forms only to itself.</summary>
 internal static class PageSecurity
 {
     private const string Policy =

@@ -4,45 +4,50 @@ using AspireElection.Dashboard.Nodes;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What the page shows, to whom, and whom it may ask.</summary>
+/// <summary>What the election page shows, who has access to it, and which nodes it may query.</summary>
 internal sealed class PageSettings
 {
-    /// <summary>The settings of which the page speaks.</summary>
+    /// <summary>The names of the environment variables that the page mentions in its messages.</summary>
     public const string PageToken = "DASHBOARD_ADMIN_TOKEN", WorkersToken = "ELECTION_ADMIN_TOKEN", WorkerHosts = "DASHBOARD_WORKER_HOSTS", PageHosts = "DASHBOARD_HOSTS";
 
-    /// <summary>Names of elections, in the order in which they are shown; at least one.</summary>
+    /// <summary>The election names, in display order. There is at least one.</summary>
     public required IReadOnlyList<string> Elections { get; init; }
 
-    /// <summary>The kind of store of an election.</summary>
+    /// <summary>Returns the kind of an election's store.</summary>
     public required Func<string, string> KindOf { get; init; }
 
-    /// <summary>Where an election lives, for people.</summary>
+    /// <summary>Returns the location of an election's store, for display.</summary>
     public required Func<string, string> PlaceOf { get; init; }
 
-    /// <summary>This host's own node in an election; null where the page belongs to none.</summary>
+    /// <summary>Returns this host's candidate in an election. Null for the standalone page.</summary>
     public Func<string, Candidate>? OwnNode { get; init; }
 
-    /// <summary>Who passes it may order something of <see cref="OwnNode"/>.</summary>
+    /// <summary>The authorization policy that a user must satisfy to control <see cref="OwnNode"/>.</summary>
     public string? Policy { get; init; }
 
-    /// <summary>Whether somebody may order something here.</summary>
+    /// <summary>Whether the page has a failover test section and its endpoints.</summary>
     public bool HasDrills => OwnNode is null ? !IsPublic : Policy is not null;
 
-    /// <summary>What may be ordered.</summary>
+    /// <summary>The faults that the page offers.</summary>
     public IReadOnlyList<DrillKind> Drills => OwnNode is null ? DrillKind.All : [DrillKind.Resign];
 
-    /// <summary>Whether others than the users of this machine may reach the page: then it has no drills of its own, and asks nobody whom it is not told to.</summary>
+    /// <summary>
+    /// Whether other machines can reach the standalone page. If so, it has no failover tests and queries only the hosts
+    /// in <see cref="Asked"/>.
+    /// </summary>
     public bool IsPublic { get; init; }
 
-    /// <summary>Which nodes may be asked; those of this machine as well, unless the page is public.</summary>
+    /// <summary>
+    /// The hosts on which workers may be queried. Loopback is also allowed unless the page is public.
+    /// </summary>
     public HostList Asked { get; init; } = HostList.None;
 
-    /// <summary>What opens the drills, as far as it was given.</summary>
+    /// <summary>The tokens that enable failover tests. Either may be missing.</summary>
     public AdminTokens Admin { get; init; } = new(null, null);
 
-    /// <summary>Links to traces and logs, where they are known.</summary>
+    /// <summary>Builds the links to traces and logs in the Aspire dashboard.</summary>
     public AspireLink Aspire { get; init; } = new(null);
 
-    /// <summary>The command that starts a first node in an election; null where the page knows none.</summary>
+    /// <summary>Returns the command that starts the first node of an election, or null if there is none.</summary>
     public Func<string, string?> HowToStart { get; init; } = static _ => null;
 }

@@ -4,10 +4,10 @@ using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What somebody wants to see of the page: told by its address, which may be sent to others.</summary>
-/// <param name="Range">How much of the past the lanes show.</param>
-/// <param name="At">A moment of the past as a still picture; null for now, which follows.</param>
-/// <param name="Election">Of one election alone; null for all.</param>
+/// <summary>The view that the query string selects. It is all in the URL, so a view can be shared as a link.</summary>
+/// <param name="Range">The range of the timelines.</param>
+/// <param name="At">The past time to show, or null for the live view.</param>
+/// <param name="Election">The only election to show, or null for all.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, string? Election = null)
 {
@@ -18,7 +18,7 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
         "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", "yyyy-MM-dd HH:mmK",
     ];
 
-    /// <summary>What of the address cannot be shown, in one line; null when all can.</summary>
+    /// <summary>A one-line error if the query string is invalid; otherwise null.</summary>
     public string? Problem { get; private init; }
 
     public static PageView Read(IQueryCollection query, IReadOnlyList<string> elections, DateTimeOffset now)
@@ -34,16 +34,16 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
         if (string.IsNullOrEmpty(told))
             return view;
         if (Moment(told) is not { } at || at.Year < 2000)
-            return view.With(FormattableString.Invariant($"at is '{Shorten(told)}'; allowed: a moment such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, in UTC if nothing else is said"));
+            return view.With(FormattableString.Invariant($"at is '{Shorten(told)}'; allowed: a time such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} (UTC unless it has an offset)"));
         if (at > now)
-            return view.With(FormattableString.Invariant($"at is '{Shorten(told)}', a moment that has not come yet; it is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} now"));
+            return view.With(FormattableString.Invariant($"at is '{Shorten(told)}', which is in the future; the current time is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
         return view with { At = at, Election = string.IsNullOrEmpty(election) ? null : election };
     }
 
-    private PageView With(string problem) => this with { Problem = $"Not shown, because {problem}. What follows is the present." };
+    private PageView With(string problem) => this with { Problem = $"Invalid query parameter: {problem}. Showing the live view instead." };
 
     private static DateTimeOffset? Moment(string text) => DateTimeOffset.TryParseExact(
-        // In a query a plus sign stands for a space.
+        // Query string decoding turns the plus sign of a UTC offset into a space.
         text.Length > 16 && text[^6] == ' ' ? $"{text[..^6]}+{text[^5..]}" : text,
         Moments, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var at) ? at : null;
 

@@ -1,6 +1,8 @@
 namespace AspireElection.Dashboard.Tests.Browsing;
 
-/// <summary>What axe-core finds in a page: names of controls, labels, tables, landmarks, order of headings, language, contrast.</summary>
+/// <summary>
+/// Runs axe-core, which checks control names, labels, tables, landmarks, heading order, language and contrast.
+/// </summary>
 internal static class Accessibility
 {
     private const string Run = """

@@ -3,7 +3,7 @@ using AspireElection.Tests.Machine;
 
 namespace AspireElection.Dashboard.Tests.Browsing;
 
-/// <summary>The machine's own Chromium, or the one in the user's cache.</summary>
+/// <summary>Launches Chromium from <c>PATH</c> or from the user's cache.</summary>
 internal sealed class Chromium : IAsyncDisposable
 {
     private static readonly string[] s_names = ["chromium", "chromium-browser", "google-chrome"];
@@ -21,7 +21,8 @@ internal sealed class Chromium : IAsyncDisposable
             return new Chromium(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
             {
                 ExecutablePath = executable,
-                // Containers make /dev/shm tiny, and root has no sandbox. Times are the browser's own: nothing asks the network.
+                // Containers have a tiny /dev/shm, and the sandbox does not work as root. Background networking would
+                // distort the timings.
                 Args = ["--disable-dev-shm-usage", "--no-sandbox", "--disable-background-networking"],
                 Timeout = (float)Wait.Startup.TotalMilliseconds,
             }));

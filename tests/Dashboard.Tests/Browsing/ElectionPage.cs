@@ -3,7 +3,9 @@ using System.Text.Json;
 
 namespace AspireElection.Dashboard.Tests.Browsing;
 
-/// <summary>The election page, open in a browser of its own profile. Whatever goes wrong in it while it is open is kept.</summary>
+/// <summary>
+/// The election page, open in a separate browser profile. It records every browser error while it is open.
+/// </summary>
 internal sealed class ElectionPage : IAsyncDisposable
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
@@ -25,7 +27,7 @@ internal sealed class ElectionPage : IAsyncDisposable
         page.PageError += (_, error) => problems.Enqueue($"script error: {error}");
         page.RequestFailed += (_, request) =>
         {
-            // A page that is left ends its stream: the browser counts that among the failures.
+            // Leaving a page aborts its event stream, which the browser reports as a failed request.
             if (request is { ResourceType: "eventsource", Failure: "net::ERR_ABORTED" }) return;
             // Chromium (not its headless shell) requests the icon after the load event, and a reload cancels that request.
             // A missing icon is still reported, as an error response.
@@ -34,30 +36,30 @@ internal sealed class ElectionPage : IAsyncDisposable
         };
         page.Response += (_, response) =>
         {
-            if (response.Status >= 400) problems.Enqueue($"answer {response.Status}: {response.Request.Method} {response.Url}");
+            if (response.Status >= 400) problems.Enqueue($"response {response.Status}: {response.Request.Method} {response.Url}");
         };
     }
 
     public IPage Page { get; }
 
-    /// <summary>What the page asked before it did harm.</summary>
+    /// <summary>The messages of the confirmation dialogs that the page has shown.</summary>
     public ConcurrentQueue<string> Questions { get; } = [];
 
-    /// <summary>What is answered to that.</summary>
+    /// <summary>Whether confirmation dialogs are accepted.</summary>
     public bool Says { get; set; } = true;
 
     /// <param name="chromium">The browser.</param>
-    /// <param name="address">Of the page.</param>
-    /// <param name="width">Of the screen, in pixels.</param>
-    /// <param name="scheme">Light or dark.</param>
-    /// <param name="script">Whether the page's own script runs.</param>
-    /// <param name="extra">A script that runs before it.</param>
+    /// <param name="address">The URL of the page.</param>
+    /// <param name="width">The viewport width, in pixels.</param>
+    /// <param name="scheme">The color scheme.</param>
+    /// <param name="script">Whether JavaScript is enabled.</param>
+    /// <param name="extra">A script that runs before the page's script.</param>
     public static async Task<ElectionPage> OpenAsync(
         Chromium chromium, Uri address, int width, ColorScheme scheme, bool script, string? extra = null)
     {
         var context = await chromium.NewContextAsync(new BrowserNewContextOptions
         {
-            // As high as the page may become: what lies below the fold is looked at, too.
+            // The viewport is tall enough for the whole page, so content below the fold is checked too.
             ViewportSize = new ViewportSize { Width = width, Height = 3000 },
             ColorScheme = scheme,
             JavaScriptEnabled = script,
@@ -79,7 +81,7 @@ internal sealed class ElectionPage : IAsyncDisposable
         }
     }
 
-    /// <summary>The first thing shown since <paramref name="since"/> that is as wanted, with the instant at which it began to be.</summary>
+    /// <summary>Waits for the first recorded state since <paramref name="since"/> that matches the predicate.</summary>
     public Task<Shown> UntilShownAsync(string what, Func<Shown, bool> wanted, DateTimeOffset since = default) =>
         Wait.UntilAsync<Shown>(what, s_limit, async () =>
         {
@@ -87,7 +89,7 @@ internal sealed class ElectionPage : IAsyncDisposable
             return (seen.FirstOrDefault(s => s.When >= since && wanted(s)), $"the page shows: {seen.LastOrDefault()?.Sentence}");
         });
 
-    /// <summary>What the page shows now, once it is as wanted.</summary>
+    /// <summary>Waits until the current state of the page matches the predicate.</summary>
     public Task<Shown> UntilShowsAsync(string what, Func<Shown, bool> wanted) =>
         Wait.UntilAsync<Shown>(what, s_limit, async () =>
         {
@@ -98,21 +100,21 @@ internal sealed class ElectionPage : IAsyncDisposable
     public async Task<T> AskAsync<T>(string expression)
     {
         var answer = await Page.EvaluateAsync(expression)
-            ?? throw new InvalidOperationException($"The page answers nothing to {expression}.");
+            ?? throw new InvalidOperationException($"The expression returned no value: {expression}");
         return answer.Deserialize<T>(JsonSerializerOptions.Web)!;
     }
 
-    /// <summary>No error and no warning in the console, no script error, no request that failed or was refused.</summary>
-    public void AssertNothingWentWrong() => Findings.AssertNone("the browser complains", problems);
+    /// <summary>Asserts that there were no console errors or warnings, script errors, or failed requests.</summary>
+    public void AssertNothingWentWrong() => Findings.AssertNone("The browser reported errors", problems);
 
     public async ValueTask DisposeAsync() => await context.CloseAsync();
 
-    private Task<Shown[]> SeenAsync() => AskAsync<Shown[]>("window.seen");
+    private Task<Shown[]> SeenAsync() => AskAsync<Shown[]>("window.states");
 }
 
 /// <summary>
-/// What the page showed from an instant on, by the browser's clock: of the timeline and of the drills the newest, and as
-/// Board all of its text.
+/// A state of the page and the browser time at which it appeared. <c>Transition</c> and <c>Drill</c> are the newest
+/// entries of their lists, and <c>Board</c> is the full text. The property names must match recorder.js.
 /// </summary>
 internal sealed record Shown(
     long At, string Leader, long Term, string Condition, string Sentence, string Transition, string Drill, string Board)

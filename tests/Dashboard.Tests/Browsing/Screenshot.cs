@@ -2,14 +2,17 @@ using System.Runtime.CompilerServices;
 
 namespace AspireElection.Dashboard.Tests.Browsing;
 
-/// <summary>Pictures for the documents, written only on request: <c>WRITE_SCREENSHOTS=docs/images ./test all --only Dashboard.Tests</c>; a palette of 64 colours is enough for each.</summary>
+/// <summary>
+/// Takes the screenshots for the docs, only on request: <c>WRITE_SCREENSHOTS=docs/images ./test all --only
+/// Dashboard.Tests</c>. Reduce each to a 64-color palette afterwards.
+/// </summary>
 internal static class Screenshot
 {
     private static string? Folder => Environment.GetEnvironmentVariable("WRITE_SCREENSHOTS");
 
     public static bool IsWanted => Folder is { Length: > 0 };
 
-    /// <summary>The upper left part of the page, as far as it shows something.</summary>
+    /// <summary>Captures the top left of the page, cropped to its content.</summary>
     public static async Task TakeAsync(IPage page, string name, int height, int? width = null)
     {
         if (Folder is not { Length: > 0 } folder) return;
@@ -22,6 +25,8 @@ internal static class Screenshot
         });
     }
 
-    /// <summary>The tests run somewhere below the folder from which ./test was started.</summary>
+    /// <summary>
+    /// The repository root, derived from this file's path because the tests run in a different directory.
+    /// </summary>
     private static string Root([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
 }

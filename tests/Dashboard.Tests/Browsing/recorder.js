@@ -1,10 +1,10 @@
-// Runs before the page's own script: writes down what the page shows, and when it began to.
+// Runs before the page's script. Records each state of the page and the time at which it appeared.
 (() => {
-  const seen = window.seen = [];
+  const states = window.states = [];
   const text = (root, selector) => root.querySelector(selector)?.textContent.trim().replace(/\s+/g, " ") ?? "";
-  function look() {
+  function record() {
     const board = document.getElementById("board");
-    if (!board || seen.length >= 2000) return;
+    if (!board || states.length >= 2000) return;
     const now = {
       leader: text(board, ".leader .name"),
       term: Number(board.querySelector(".facts .term")?.dataset.term) || 0,
@@ -14,11 +14,12 @@
       drill: text(board, "[data-drill]"),
       board: text(document, "#board"),
     };
-    const last = seen.at(-1);
-    if (!last || Object.keys(now).some(key => now[key] !== last[key])) seen.push({ at: Date.now(), ...now });
+    const last = states.at(-1);
+    if (!last || Object.keys(now).some(key => now[key] !== last[key])) states.push({ at: Date.now(), ...now });
   }
   addEventListener("DOMContentLoaded", () => {
-    look();
-    new MutationObserver(look).observe(document, { subtree: true, childList: true, characterData: true, attributes: true });
+    record();
+    new MutationObserver(record)
+      .observe(document, { subtree: true, childList: true, characterData: true, attributes: true });
   });
 })();

@@ -3,13 +3,13 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Every text of the page can be read, in light and in dark: worked out of the colours of the style sheet.</summary>
+/// <summary>Checks the contrast ratios of the style sheet's colors in the light and dark schemes.</summary>
 public sealed partial class ContrastTests
 {
     private const double Text = 4.5;
     private const double Shape = 3;
 
-    /// <summary>What stands on what.</summary>
+    /// <summary>The foreground color, the background color and the minimum contrast ratio of each pair.</summary>
     public static TheoryData<string, string, double> Pairs()
     {
         var pairs = new TheoryData<string, string, double>
@@ -39,12 +39,12 @@ public sealed partial class ContrastTests
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public void It_stands_out(string colour, string ground, double least)
+    public void Color_pair_meets_the_minimum_contrast_ratio(string colour, string ground, double least)
     {
         foreach (var (scheme, colours) in new[] { ("light", Colours(false)), ("dark", Colours(true)) })
         {
             var ratio = Contrast(colours[colour], colours[ground]);
-            Assert.True(ratio >= least, $"{colour} on {ground}, {scheme}: {ratio:0.00} where {least} is needed");
+            Assert.True(ratio >= least, $"{colour} on {ground}, {scheme}: {ratio:0.00}, but at least {least} is required");
         }
     }
 

@@ -3,99 +3,99 @@ using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
 using AspireElection.Stores.InProcess;
-using static AspireElection.Dashboard.Pictures;
+using static AspireElection.Dashboard.Snapshots;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Who led when, worked out of the history and of what the dashboard itself sees.</summary>
+/// <summary>Tests how the timeline is built from the recorded history and the page's own observations.</summary>
 public sealed class CourseTests
 {
     [Fact]
-    public void Without_history_only_the_present_term_is_known() =>
+    public void Timeline_without_history_contains_only_the_current_term() =>
         Assert.Equal(["Unknown - 14:03:00.000", "Led n1 14:03:00.000 14:10:00.000"], Told(Led("n1", 5, "14:03")));
 
     [Fact]
-    public void Before_the_oldest_transition_it_is_not_known_and_a_term_ends_where_the_leaderless_time_of_the_next_began() => Assert.Equal(
+    public void Timeline_starts_unknown_and_a_term_ends_where_the_next_gap_starts() => Assert.Equal(
         ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:02:59.500", "Leaderless 14:02:59.500 14:03:00.000", "Led n2 14:03:00.000 14:10:00.000"],
         Told(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"))));
 
     [Fact]
-    public void A_gap_that_nobody_measured_is_none() => Assert.Equal(
+    public void Unmeasured_gap_produces_no_leaderless_segment() => Assert.Equal(
         ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:03:00.000", "Led n2 14:03:00.000 14:10:00.000"],
         Told(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", previous: 5, before: "n1"))));
 
     [Fact]
-    public void A_term_that_was_not_written_down_leaves_a_piece_that_is_not_known()
+    public void Unrecorded_term_produces_an_unknown_segment()
     {
         var course = Of(Led("n3", 8, "14:03", Change(5, "n1", "14:01"), Change(8, "n3", "14:03", 1000, previous: 7, before: "n2")));
         Assert.Equal(
             ["Unknown - 14:01:00.000", "Unknown n1 14:01:00.000 14:02:59.000", "Leaderless 14:02:59.000 14:03:00.000", "Led n3 14:03:00.000 14:10:00.000"],
             Told(course));
-        Assert.Equal("term 7 was not written down", course.Stretches[1].Why);
+        Assert.Equal("term 7 was not recorded", course.Stretches[1].Why);
     }
 
     [Fact]
-    public void A_leader_without_an_entry_follows_the_gap_that_the_dashboard_saw()
+    public void Leader_without_a_history_entry_follows_the_gap_that_the_page_observed()
     {
         var before = new Leader("n1", "1", null, 5, FixedClock.At("14:01"));
-        var picture = Led("n2", 6, "14:05", Change(5, "n1", "14:01")) with
+        var snapshot = Led("n2", 6, "14:05", Change(5, "n1", "14:01")) with
         {
             VacancyBefore = new Vacancy(FixedClock.At("14:04:57"), false, before, false),
         };
         Assert.Equal(
             ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:04:57.000", "Leaderless 14:04:57.000 14:05:00.000", "Led n2 14:05:00.000 14:10:00.000"],
-            Told(picture));
+            Told(snapshot));
     }
 
     [Fact]
-    public void A_present_gap_grows_up_to_now()
+    public void Current_gap_extends_to_the_current_time()
     {
         var last = new Leader("n1", "1", null, 5, FixedClock.At("14:01"));
-        var picture = Led("n1", 5, "14:01", Change(5, "n1", "14:01")) with
+        var snapshot = Led("n1", 5, "14:01", Change(5, "n1", "14:01")) with
         {
             Leader = null,
             Vacancy = new Vacancy(FixedClock.At("14:09:58"), false, last, true),
         };
         Assert.Equal(
-            ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:09:58.000", "Leaderless 14:09:58.000 14:10:00.000"], Told(picture));
-        Assert.Equal("n1 gave the seat back", Of(picture).Stretches[^1].Why);
+            ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:09:58.000", "Leaderless 14:09:58.000 14:10:00.000"], Told(snapshot));
+        Assert.Equal("n1 released the lease", Of(snapshot).Stretches[^1].Why);
 
-        // Seen first without a leader: nobody knows when the last term ended.
-        var seenLate = picture with { Vacancy = new Vacancy(FixedClock.At("14:09:58"), true, null, false) };
+        // If there was no leader at the page's first read, the end of the last term is unknown.
+        var seenLate = snapshot with { Vacancy = new Vacancy(FixedClock.At("14:09:58"), true, null, false) };
         Assert.Equal(
             ["Unknown - 14:01:00.000", "Unknown n1 14:01:00.000 14:09:58.000", "Leaderless 14:09:58.000 14:10:00.000"], Told(seenLate));
     }
 
     [Fact]
-    public void A_lease_that_ran_out_is_a_gap_although_the_seat_is_not_free_yet() => Assert.Equal(
+    public void Expired_lease_is_a_gap_even_if_the_store_still_reports_the_leader() => Assert.Equal(
         ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:09:57.000", "Leaderless 14:09:57.000 14:10:00.000"],
         Told(Led("n1", 5, "14:01", Change(5, "n1", "14:01")) with { LeaseEndsAt = TimeSpan.TicksPerHour - 3 * TimeSpan.TicksPerSecond }));
 
     [Fact]
-    public void While_the_store_is_away_the_end_is_not_known()
+    public void Timeline_ends_with_an_unknown_segment_while_the_store_is_unavailable()
     {
-        var picture = Led("n1", 5, "14:01", Change(5, "n1", "14:01")) with
+        var snapshot = Led("n1", 5, "14:01", Change(5, "n1", "14:01")) with
         {
             HeardAt = FixedClock.At("14:08"),
-            Trouble = new StoreTrouble(FixedClock.At("14:08"), "away"),
+            Trouble = new StoreTrouble(FixedClock.At("14:08"), "unavailable"),
         };
-        Assert.Equal(["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:08:00.000", "Unknown 14:08:00.000 14:10:00.000"], Told(picture));
+        Assert.Equal(["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:08:00.000", "Unknown 14:08:00.000 14:10:00.000"], Told(snapshot));
     }
 
     [Fact]
-    public void A_later_leader_of_the_history_counts_before_the_seat_shows_it()
+    public void Leader_in_the_history_is_shown_before_its_lease_is_observed()
     {
         var last = new Leader("n1", "1", null, 5, FixedClock.At("14:01"));
-        var picture = Led("n1", 5, "14:01", Change(5, "n1", "14:01"), Change(6, "n2", "14:09:59", 10, previous: 5, before: "n1")) with
+        var snapshot = Led("n1", 5, "14:01", Change(5, "n1", "14:01"), Change(6, "n2", "14:09:59", 10, previous: 5, before: "n1")) with
         {
             Leader = null,
             Vacancy = new Vacancy(FixedClock.At("14:09:58.990"), false, last, true),
         };
-        Assert.Equal("Led n2 14:09:59.000 14:10:00.000", Told(picture)[^1]);
+        Assert.Equal("Led n2 14:09:59.000 14:10:00.000", Told(snapshot)[^1]);
     }
 
     [Fact]
-    public void A_clock_that_is_wrong_moves_its_own_transition_and_no_other()
+    public void Wrong_clock_moves_only_its_own_transition()
     {
         string[] right = ["14:01", "14:02", "14:03", "14:04", "14:05"];
         foreach (var (wrong, expected) in new[] { ("15:30", "14:04"), ("09:00", "14:02") })
@@ -112,16 +112,16 @@ public sealed class CourseTests
     }
 
     [Fact]
-    public void Nothing_lies_in_the_dashboards_future()
+    public void Transitions_with_future_timestamps_are_moved_into_the_past()
     {
         var course = Of(Led("n2", 6, "14:09:30", Change(5, "n1", "14:30"), Change(6, "n2", "14:40", 5, previous: 5, before: "n1")));
         Holds(course);
-        // The store's time of the present term is right, whatever its leader's clock says.
+        // The current term uses the store's start time, regardless of the leader's clock.
         Assert.Equal(FixedClock.At("14:09:30"), course.Transitions[^1].At);
     }
 
     [Fact]
-    public void A_gap_longer_than_the_term_before_it_ends_there()
+    public void Gap_longer_than_the_previous_term_is_clipped_to_the_start_of_that_term()
     {
         var course = Of(Led("n2", 6, "14:03", Change(5, "n1", "14:02:59"), Change(6, "n2", "14:03", 90_000, previous: 5, before: "n1")));
         Holds(course);
@@ -131,7 +131,7 @@ public sealed class CourseTests
     [Theory]
     [InlineData(double.MaxValue)]
     [InlineData(-5.0)]
-    public void A_length_that_no_clock_can_have_measured_counts_as_unknown(double length)
+    public void Implausible_gap_duration_is_treated_as_unknown(double length)
     {
         var course = Of(Led("n2", 6, "14:03", Change(5, "n1", "14:02"), Change(6, "n2", "14:03", length)));
         Holds(course);
@@ -141,11 +141,11 @@ public sealed class CourseTests
     }
 
     [Fact]
-    public async Task Four_hundred_entries_of_a_store_in_any_order_and_damaged_ones_make_one_course()
+    public async Task Full_log_with_unordered_and_corrupt_entries_produces_a_consistent_timeline()
     {
         await using var store = new InProcessStore(new FixedClock());
         var random = new Random(7);
-        // Two entries for a term, later terms first in the log, clocks that are off by minutes.
+        // Each term has two entries, later terms come first in the log, and some clocks are far off.
         var entries = Enumerable.Range(1, Transition.Kept / 2).Reverse()
             .Select(i => Change(i, $"n{i % 7}", "10:00", i % 3 == 0 ? null : i * 3.7, previous: i - 1, before: $"n{(i - 1) % 7}") with
             {
@@ -163,14 +163,17 @@ public sealed class CourseTests
         Assert.True(course.Stretches.Count(s => s.Kind == StretchKind.Led) > 150, string.Join('\n', Told(course)));
     }
 
-    private static Course Of(ElectionPicture picture) => Course.Of(picture, new FixedClock());
+    private static Course Of(ElectionPicture snapshot) => Course.Of(snapshot, new FixedClock());
 
-    private static string[] Told(ElectionPicture picture) => Told(Of(picture));
+    private static string[] Told(ElectionPicture snapshot) => Told(Of(snapshot));
 
     private static string[] Told(Course course) => [.. course.Stretches.Select(s =>
         $"{s.Kind} {(s.Node is null ? "" : s.Node + " ")}{(s.From == DateTimeOffset.MinValue ? "-" : $"{s.From:HH:mm:ss.fff}")} {s.To:HH:mm:ss.fff}")];
 
-    /// <summary>Without holes and overlaps, from the beginning of time up to now; all transitions within it, in order.</summary>
+    /// <summary>
+    /// Asserts that the segments are contiguous from the minimum time to now, and that the transitions are ordered and
+    /// not in the future.
+    /// </summary>
     private static void Holds(Course course)
     {
         Assert.Equal(DateTimeOffset.MinValue, course.Stretches[0].From);

@@ -5,7 +5,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>A real dashboard inside the test's process, on a free port, over whatever store a test gives it.</summary>
+/// <summary>
+/// Hosts the standalone election page in the test process, on a free port, with the store that the test supplies.
+/// </summary>
 internal sealed class DashboardInProcess : IAsyncDisposable
 {
     private readonly WebApplication _app;
@@ -15,10 +17,10 @@ internal sealed class DashboardInProcess : IAsyncDisposable
 
     public HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(20) };
 
-    /// <summary>How many follow the page.</summary>
+    /// <summary>The number of live update subscribers.</summary>
     public int Looking => _app.Services.GetRequiredService<ElectionPage>().Get<LiveBoards>().Looking;
 
-    /// <summary>Starts one with these variables (<c>NAME=value</c>).</summary>
+    /// <summary>Starts the page with the given environment variables (<c>NAME=value</c>).</summary>
     public static async Task<DashboardInProcess> StartAsync(string folder, IElectionStore? store = null, params string[] variables)
     {
         var problems = new List<string>();
@@ -31,7 +33,7 @@ internal sealed class DashboardInProcess : IAsyncDisposable
         return dashboard;
     }
 
-    /// <summary>The page, as soon as it shows what it should.</summary>
+    /// <summary>Waits until the page contains all the given strings, and returns its HTML.</summary>
     public async Task<string> PageAsync(params string[] shown)
     {
         var page = "";

@@ -5,14 +5,14 @@ using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>The dashboard as a process: where it cannot listen.</summary>
+/// <summary>Tests how the process of the standalone page reports that it cannot bind its port.</summary>
 public sealed class DashboardProcessTests
 {
     [Theory]
     [InlineData("--port PORT", null, "--port")]
     [InlineData("--urls http://127.0.0.1:PORT", null, "--urls")]
     [InlineData("", "ASPNETCORE_URLS=http://127.0.0.1:PORT", "ASPNETCORE_URLS")]
-    public async Task A_port_that_is_taken_is_one_line_with_its_setting_and_code_1(string flags, string? variable, string source)
+    public async Task Port_in_use_prints_one_line_that_names_the_setting_and_exits_with_code_1(string flags, string? variable, string source)
     {
         using var folder = new LockFolder();
         using var taken = new TcpListener(IPAddress.Loopback, 0);
@@ -33,7 +33,7 @@ public sealed class DashboardProcessTests
     [InlineData(SocketError.AccessDenied)]
     [InlineData(SocketError.AddressNotAvailable)]
     [InlineData(SocketError.AddressFamilyNotSupported)]
-    public void What_the_system_refuses_otherwise_is_told_as_a_port_that_is_taken(SocketError error)
+    public void Other_bind_errors_are_reported_like_a_port_in_use(SocketError error)
     {
         var refused = new SocketException((int)error);
         Assert.Equal(

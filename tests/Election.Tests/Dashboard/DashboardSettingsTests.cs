@@ -2,10 +2,10 @@ using AspireElection.Stores.Files;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What the dashboard is told, and in which words it refuses.</summary>
+/// <summary>Tests the settings of the standalone page and their error messages.</summary>
 public sealed class DashboardSettingsTests
 {
-    private const string Names = "names of elections, each 1 to 128 characters of A-Z a-z 0-9 . _ -, several separated by commas";
+    private const string Names = "comma-separated election names, each 1 to 128 characters of A-Z a-z 0-9 . _ -";
     private const string Hosts = "names, *.example.org, addresses or ranges such as 10.0.0.0/8, comma separated";
 
     [Theory]
@@ -18,25 +18,25 @@ public sealed class DashboardSettingsTests
     [InlineData("--worker-hosts a,,b", $"--worker-hosts is 'a,,b'; allowed: {Hosts}")]
     [InlineData("--page-hosts http://a", $"--page-hosts is 'http://a'; allowed: {Hosts}")]
     [InlineData("--page-hosts *", $"--page-hosts is '*'; allowed: {Hosts}")]
-    public void A_wrong_flag_is_named_with_its_value_and_with_what_is_allowed(string flags, string line) =>
+    public void Invalid_flag_is_reported_with_its_value_and_the_allowed_values(string flags, string line) =>
         Assert.Equal([line], Read(flags).Problems);
 
     [Theory]
     [InlineData("ConnectionStrings__redis", "host:6379,password=geheim", "redis", "redis at host:6379")]
     [InlineData("DATABASE_URL", "postgres://u:geheim@[::1]:6543/db", "postgres", "postgres at ::1:6543, database db")]
     [InlineData("PORT", "81", "file", "file in DEFAULT")]
-    public void The_place_is_told_without_a_password(string variable, string value, string kind, string place)
+    public void Store_location_is_displayed_without_the_password(string variable, string value, string kind, string place)
     {
         var settings = Read("--lock-name a,b,a", (variable, value)).Settings!;
         Assert.Equal(kind, settings.Store.Kind);
         Assert.Equal(place.Replace("DEFAULT", FileStore.DefaultFolder, StringComparison.Ordinal), settings.Store.Place);
         Assert.Equal(["a", "b"], settings.Elections);
-        // A PORT of the shell is a worker's.
+        // The PORT variable is meant for a worker, so the page ignores it.
         Assert.Equal("http://127.0.0.1:0", settings.Urls);
     }
 
     [Fact]
-    public void A_short_token_is_refused_without_being_shown()
+    public void Short_token_is_rejected_without_being_printed()
     {
         var (settings, problems) = Read("", ("DASHBOARD_ADMIN_TOKEN", "geheim"), ("ELECTION_ADMIN_TOKEN", "auch geheim"));
         Assert.Null(settings);
@@ -45,7 +45,7 @@ public sealed class DashboardSettingsTests
     }
 
     [Fact]
-    public void A_token_of_the_workers_that_no_header_can_carry_is_refused() => Assert.Equal(
+    public void Worker_token_that_is_invalid_in_an_HTTP_header_is_rejected() => Assert.Equal(
         ["ELECTION_ADMIN_TOKEN begins or ends with a blank; allowed: blanks only within"],
         Read("", ("DASHBOARD_ADMIN_TOKEN", " a page token of some length"), ("ELECTION_ADMIN_TOKEN", "a worker token of length ")).Problems);
 
@@ -58,7 +58,7 @@ public sealed class DashboardSettingsTests
     [InlineData("--urls http://localhost:81;http://0.0.0.0:82", "", true)]
     [InlineData("--urls http://+:81", "", true)]
     [InlineData("--page-hosts elections.example.org", "", true)]
-    public void A_page_that_others_can_reach_knows_no_token(string flags, string variable, bool isPublic)
+    public void Public_page_discards_the_admin_tokens(string flags, string variable, bool isPublic)
     {
         var tokens = new[] { ("DASHBOARD_ADMIN_TOKEN", "a page token of some length"), ("ELECTION_ADMIN_TOKEN", "a worker token of length") };
         var settings = Read(flags, [.. tokens, (variable.Split('=')[0], variable.Split('=')[^1])]).Settings!;
@@ -67,7 +67,7 @@ public sealed class DashboardSettingsTests
     }
 
     [Fact]
-    public void Who_asks_for_help_is_told_no_problems()
+    public void Help_flag_suppresses_validation_errors()
     {
         var (settings, problems) = Read("--help --nope");
         Assert.Null(settings);

@@ -8,51 +8,52 @@ using AspireElection.Tests.Core;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Who may run a drill from the page, on whom, and what is told of it.</summary>
+/// <summary>Tests the authorization, targets and results of failover tests that are started from the page.</summary>
 public sealed class DrillPageTests : PageFacts
 {
-    private const string NoDrill = "Drills <span class=\"count\">";
+    private const string NoDrill = "Failover test results <span class=\"count\">";
 
     [Fact]
-    public async Task A_resign_through_the_page_moves_the_seat_of_real_processes_and_is_listed_with_its_failover()
+    public async Task Resign_hands_over_between_real_processes_and_is_listed_with_its_leaderless_time()
     {
         var first = StartWorker("n1");
         await first.ListensAsync();
-        await Wait.UntilAsync(() => first.BecameLeader, "the first leads");
+        await Wait.UntilAsync(() => first.BecameLeader, "n1 becomes the leader");
         await StartWorker("n2").ListensAsync();
         var dashboard = await AdminDashboardAsync();
-        await dashboard.PageAsync("All is well: n1 has led", "Members <span class=\"count\">2</span>");
+        await dashboard.PageAsync("Healthy: n1 has led", "Members <span class=\"count\">2</span>");
         using var operatorOfAll = new Visitor(dashboard);
         Assert.Equal(HttpStatusCode.OK, await operatorOfAll.OpenAsync(PageToken));
 
         Assert.Equal(HttpStatusCode.SeeOther, (await operatorOfAll.SendAsync("resign")).Status);
-        var page = await dashboard.PageAsync("data-state=\"changed\"", "All is well: n2 has led");
+        var page = await dashboard.PageAsync("data-state=\"changed\"", "Healthy: n2 has led");
 
-        var result = Regex.Match(page, "n2 leads in term &#x2026;(\\d+)</td>");
+        var result = Regex.Match(page, "n2 became leader in term &#x2026;(\\d+)</td>");
         Assert.True(result.Success, page);
         Assert.True(long.Parse(result.Groups[1].Value, CultureInfo.InvariantCulture) > 0);
         await Wait.UntilAsync(
-            async () => Regex.IsMatch(await dashboard.PageAsync(), "data-label=\"Nobody led\"[^>]*>[\\d.]+ (ms|s)</td>"), "how long nobody led");
+            async () => Regex.IsMatch(await dashboard.PageAsync(), "data-label=\"Leaderless time\"[^>]*>[\\d.]+ (ms|s)</td>"), "the leaderless time is shown");
         Assert.Contains("<th role=\"rowheader\" scope=\"row\" class=\"lead-cell\">Resign</th>", page, StringComparison.Ordinal);
-        // Its line comes through a pipe, and the page may be quicker.
+        Assert.Matches("(?s)Last test:</b> Resign on n1.*n2 became leader.*href=\"#drills\">All results", page);
+        // The worker's output arrives through a pipe, possibly after the page has updated.
         await Wait.UntilAsync(
-            () => first.Output.Any(l => l.EndsWith("reason=resigned", StringComparison.Ordinal)), "the first says why it leads no more");
+            () => first.Output.Any(l => l.EndsWith("reason=resigned", StringComparison.Ordinal)), "n1 prints that it resigned");
 
-        // A chosen member that does not lead refuses, and says why.
+        // A selected member that is not the leader rejects the request.
         var member = Regex.Match(await operatorOfAll.FormsAsync(), "<option value=\"(n1#[^\"]+)\"").Groups[1].Value;
         Assert.Equal(HttpStatusCode.SeeOther, (await operatorOfAll.SendAsync("pause", member)).Status);
-        await dashboard.PageAsync("data-drill=\"2\" data-state=\"refused\"", "refused: it does not lead (409)", "Pause renewals, 5 s");
+        await dashboard.PageAsync("data-drill=\"2\" data-state=\"refused\"", "rejected: the node is not the leader (409)", "Pause renewals, 5 s");
 
         Assert.Equal(HttpStatusCode.SeeOther, (await operatorOfAll.SendAsync("run-job")).Status);
-        await dashboard.PageAsync("data-drill=\"3\" data-state=\"obeyed\"", "Run now: stale-members", "n2 runs it", "Last runs of stale-members", "done on n2");
+        await dashboard.PageAsync("data-drill=\"3\" data-state=\"obeyed\"", "Run now: stale-members", "n2 accepted the job", "Last runs of stale-members", "done on n2");
     }
 
     [Fact]
-    public async Task Who_merely_reaches_the_page_changes_nothing()
+    public async Task Unauthorized_and_invalid_requests_run_no_failover_test()
     {
         var worker = await LeaderAsync("--node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
         var dashboard = await AdminDashboardAsync();
-        await dashboard.PageAsync("All is well: n1 has led");
+        await dashboard.PageAsync("Healthy: n1 has led");
         using var operatorOfAll = new Visitor(dashboard);
         await operatorOfAll.OpenAsync(PageToken);
 
@@ -70,16 +71,16 @@ public sealed class DrillPageTests : PageFacts
         Assert.Equal(HttpStatusCode.BadRequest, (await operatorOfAll.SendAsync("resign", node: "n1#another life")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, await operatorOfAll.Http.StatusAsync($"/admin?token={PageToken}", "elsewhere.example"));
 
-        Assert.DoesNotContain(NoDrill, await dashboard.PageAsync("All is well: n1 has led"), StringComparison.Ordinal);
+        Assert.DoesNotContain(NoDrill, await dashboard.PageAsync("Healthy: n1 has led"), StringComparison.Ordinal);
         Assert.True((await worker.ElectionAsync()).GetProperty("isLeader").GetBoolean());
     }
 
     [Fact]
-    public async Task A_form_that_is_sent_twice_is_one_drill_and_leads_back_to_the_range_that_was_shown()
+    public async Task Duplicate_submission_runs_one_test_and_redirects_to_the_selected_range()
     {
         await LeaderAsync("--node-id n1 --lease-duration 4s", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
         var dashboard = await AdminDashboardAsync();
-        await dashboard.PageAsync("All is well: n1 has led");
+        await dashboard.PageAsync("Healthy: n1 has led");
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
         var form = Visitor.Fields(await visitor.FormsAsync("24h"), "resign");
@@ -88,7 +89,7 @@ public sealed class DrillPageTests : PageFacts
         Assert.All(answers, a => Assert.Equal((HttpStatusCode.SeeOther, "./?range=24h#drills"), (a.StatusCode, a.Headers.Location!.OriginalString)));
         await dashboard.PageAsync(NoDrill + "1<", "data-drill=\"1\" data-state=\"changed\"");
 
-        // The page that it leads to has another form.
+        // After the redirect, the page has a form with a new nonce.
         Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("resign")).Status);
         await dashboard.PageAsync(NoDrill + "2<");
         form["number"] = "";
@@ -97,24 +98,47 @@ public sealed class DrillPageTests : PageFacts
     }
 
     [Fact]
-    public async Task Who_is_refused_is_led_back_to_the_page()
+    public async Task Failover_tests_precede_the_status_and_explain_how_to_get_access()
+    {
+        var dashboard = await AdminDashboardAsync();
+
+        var page = await dashboard.PageAsync();
+
+        Assert.Matches("(?s)>Failover tests</h2>.*read-only for you.*dashboard-admin:.*<main id=\"board\"", page);
+    }
+
+    [Fact]
+    public async Task Forms_of_all_elections_but_the_first_are_collapsed()
+    {
+        var dashboard = await DashboardAsync(
+            null, "LOCK_NAME=a,b,c", $"DASHBOARD_ADMIN_TOKEN={PageToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+        using var visitor = new Visitor(dashboard);
+        await visitor.OpenAsync(PageToken);
+
+        Assert.Matches(
+            "(?s)id=\"drill-on-a\".*<details>.*id=\"drill-on-b\".*id=\"drill-on-c\".*</details>",
+            await visitor.FormsAsync());
+    }
+
+    [Fact]
+    public async Task Error_pages_link_back_to_the_election_page()
     {
         var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
-        Assert.Contains("<h1>Drills need the admin link of this dashboard.</h1>", (await visitor.SendAsync("resign")).Text, StringComparison.Ordinal);
+        Assert.Contains("<h1>Failover tests require admin access to the election page.</h1>", (await visitor.SendAsync("resign")).Text, StringComparison.Ordinal);
         using var wrong = await visitor.Http.GetAsync("/admin?token=another");
-        Assert.Contains("href=\"./\">Back to the page</a>", await wrong.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("href=\"./\">Back to the election page</a>", await wrong.Content.ReadAsStringAsync(), StringComparison.Ordinal);
 
         await visitor.OpenAsync(PageToken);
         using var gone = await visitor.SendAsync(Visitor.Fields(await visitor.FormsAsync("1m"), "resign", node: "n1#a life before"));
         Assert.Equal((HttpStatusCode.BadRequest, "text/html"), (gone.StatusCode, gone.Content.Headers.ContentType!.MediaType));
         var text = await gone.Content.ReadAsStringAsync();
-        Assert.Contains("that is not here any more: load the page again.", text, StringComparison.Ordinal);
-        Assert.Contains("href=\"./?range=1m\">Back to the page</a>", text, StringComparison.Ordinal);
+        Assert.Contains("no longer exists. Reload the page.", text, StringComparison.Ordinal);
+        Assert.Contains("href=\"./?range=1m\">Back to the election page</a>", text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task The_admin_link_works_once_and_its_key_opens_no_other_dashboard()
+    public async Task Admin_link_works_once_and_its_key_is_invalid_for_another_page_instance()
     {
         var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
@@ -124,7 +148,7 @@ public sealed class DrillPageTests : PageFacts
         Assert.Equal(HttpStatusCode.OK, await visitor.OpenAsync(PageToken));
         Assert.Matches("^[0-9a-f]{64}$", visitor.Key);
 
-        // Whoever finds it in a log or in the history of a browser.
+        // This visitor found the used link in a log or in a browser history.
         using var late = new Visitor(dashboard);
         Assert.Equal(HttpStatusCode.Unauthorized, await late.OpenAsync(PageToken));
 
@@ -145,7 +169,7 @@ public sealed class DrillPageTests : PageFacts
     [InlineData(null, null, "<code>DASHBOARD_ADMIN_TOKEN and ELECTION_ADMIN_TOKEN</code>")]
     [InlineData(PageToken, null, "without <code>ELECTION_ADMIN_TOKEN</code>")]
     [InlineData(null, WorkersToken, "without <code>DASHBOARD_ADMIN_TOKEN</code>")]
-    public async Task Without_its_tokens_the_page_says_which_setting_to_give(string? page, string? workers, string told)
+    public async Task Page_names_the_missing_token_variables(string? page, string? workers, string told)
     {
         var dashboard = await DashboardAsync(null, $"DASHBOARD_ADMIN_TOKEN={page}", $"ELECTION_ADMIN_TOKEN={workers}");
         using var visitor = new Visitor(dashboard);
@@ -155,13 +179,13 @@ public sealed class DrillPageTests : PageFacts
     }
 
     [Fact]
-    public async Task Neither_a_page_nor_a_trace_shows_a_token()
+    public async Task Tokens_appear_in_neither_the_page_nor_traces()
     {
         var told = new ConcurrentQueue<string>();
         using var listener = Spans.Listen(span => told.Enqueue($"{span.DisplayName} {string.Join(' ', span.TagObjects)}"), "Microsoft.AspNetCore", "System.Net.Http");
         await LeaderAsync("--node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
         var dashboard = await AdminDashboardAsync();
-        await dashboard.PageAsync("All is well: n1 has led");
+        await dashboard.PageAsync("Healthy: n1 has led");
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
         await visitor.SendAsync("pause");
@@ -175,17 +199,17 @@ public sealed class DrillPageTests : PageFacts
     }
 
     [Fact]
-    public async Task A_wrong_token_of_the_workers_and_a_node_that_has_gone_are_told_in_one_line()
+    public async Task Wrong_worker_token_and_unreachable_nodes_are_reported_in_the_result()
     {
         var worker = await LeaderAsync("--node-id n1 --lease-duration 1m", "ELECTION_ADMIN_TOKEN=one that is another");
         var dashboard = await AdminDashboardAsync();
-        await dashboard.PageAsync("All is well: n1 has led");
+        await dashboard.PageAsync("Healthy: n1 has led");
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
         await visitor.SendAsync("resign");
-        await dashboard.PageAsync("refused: its ELECTION_ADMIN_TOKEN is another one than this dashboard&#x27;s (401)");
+        await dashboard.PageAsync("rejected: the node and the election page have different values of ELECTION_ADMIN_TOKEN (401)");
 
-        // What the store names is believed only where this machine's very node answers.
+        // An address from the store is used only if it is a loopback address and the expected node responds there.
         var port = worker.Http.BaseAddress!.Port;
         using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -201,9 +225,9 @@ public sealed class DrillPageTests : PageFacts
         foreach (var node in new[] { "gone", "away", "other" })
             Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("resign", node: $"{node}#1")).Status);
         await dashboard.PageAsync(
-            $"{closedEndpoint} refused the connection: nothing was sent",
-            $"the address {away.ForeignAddress} is none of this machine: nothing was sent",
-            $"at 127.0.0.1:{port} answers another node: nothing was sent");
+            $"not sent: {closedEndpoint} refused the connection",
+            $"not sent: the address {away.ForeignAddress} is not a loopback address",
+            $"not sent: a different node responded at 127.0.0.1:{port}");
     }
 
     [Theory]
@@ -220,5 +244,5 @@ public sealed class DrillPageTests : PageFacts
     [InlineData("ftp://127.0.0.1:5081", false)]
     [InlineData("127.0.0.1:5081", false)]
     [InlineData(null, false)]
-    public void Only_this_machine_is_asked(string? address, bool asked) => Assert.Equal(asked, NodeClient.Place(address) is not null);
+    public void Drills_are_sent_only_to_loopback_base_URLs(string? address, bool asked) => Assert.Equal(asked, NodeClient.Place(address) is not null);
 }

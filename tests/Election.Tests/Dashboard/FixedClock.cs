@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>It is 14:10:00 UTC, and stays so.</summary>
+/// <summary>A clock that is fixed at 14:10:00 UTC.</summary>
 internal sealed class FixedClock : TimeProvider
 {
     public static readonly DateTimeOffset Now = new(2026, 11, 21, 14, 10, 0, TimeSpan.Zero);
@@ -13,6 +13,6 @@ internal sealed class FixedClock : TimeProvider
 
     public override long GetTimestamp() => TimeSpan.TicksPerHour;
 
-    /// <summary>A moment of that day.</summary>
+    /// <summary>Returns a time of day on the clock's date.</summary>
     public static DateTimeOffset At(string time) => new(Now.Date + TimeSpan.Parse(time, CultureInfo.InvariantCulture), TimeSpan.Zero);
 }

@@ -6,11 +6,11 @@ using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What others may have written into the store, and whoever only listens, keep the page from nobody.</summary>
+/// <summary>Verifies that neither malformed store records nor stalled clients break the page for other users.</summary>
 public sealed class ForeignRecordsTests : PageFacts
 {
     [Fact]
-    public async Task Records_that_no_node_would_write_hide_no_other_and_show_as_text()
+    public async Task Malformed_records_are_rendered_as_text_and_do_not_hide_valid_records()
     {
         var term = await LeadAsync(Files);
         await JoinAsync("n1");
@@ -32,7 +32,7 @@ public sealed class ForeignRecordsTests : PageFacts
         var page = await dashboard.PageAsync(
             "n1 has led", ">whole</th>", ">bare</th>", ">odd</th>", ">tomorrow</th>", @"on\u001b[2Jce\u000anow", @"\u202eevil", "line&#xA;next\\u202e", @"on n\u0007, term ");
         Assert.Contains("Members <span class=\"count\">2</span>", page, StringComparison.Ordinal);
-        Assert.Contains("but the job odd failed and tomorrow fell silent", page, StringComparison.Ordinal);
+        Assert.Contains("but the job odd failed and tomorrow stopped sending heartbeats", page, StringComparison.Ordinal);
         Assert.DoesNotContain(page, c => char.IsControl(c) && c is not ('\n' or '\r' or '\t') || c == '\u202e');
 
         await using var worker = await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2");
@@ -42,7 +42,7 @@ public sealed class ForeignRecordsTests : PageFacts
     }
 
     [Fact]
-    public async Task Thousands_of_jobs_make_no_endless_page_and_who_never_reads_loses_his_place()
+    public async Task Job_list_is_truncated_and_a_client_that_never_reads_is_disconnected()
     {
         var term = await LeadAsync(Memory);
         for (var i = 0; i < 2000; i++)
@@ -54,8 +54,8 @@ public sealed class ForeignRecordsTests : PageFacts
         using var idle = new TcpClient { ReceiveBufferSize = 4096 };
         await idle.ConnectAsync("127.0.0.1", dashboard.Http.BaseAddress!.Port);
         await idle.GetStream().WriteAsync(Encoding.ASCII.GetBytes("GET /live HTTP/1.1\r\nHost: localhost\r\n\r\n"));
-        await Wait.UntilAsync(() => dashboard.Looking == 1, "it is open");
-        // What has changed is sent, until there is no more room for it.
+        await Wait.UntilAsync(() => dashboard.Looking == 1, "the client is subscribed");
+        // Keep changing the jobs until the patches fill the socket buffers.
         var change = 0;
         await Wait.UntilAsync(
             async () =>
@@ -65,7 +65,7 @@ public sealed class ForeignRecordsTests : PageFacts
                     await WriteAsync($"job-{i:0000}", new JobState { Job = "", Schedule = new string((char)('a' + change % 26), 500), State = "done" });
                 return dashboard.Looking == 0;
             },
-            "its place is free",
+            "the client is disconnected",
             within: TimeSpan.FromSeconds(60));
 
         async Task WriteAsync(string job, JobState state) => await Memory.WriteAsync(term, JobState.KeyPrefix + job, state.ToJson(), CancellationToken.None);

@@ -4,11 +4,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What the page tells of jobs.</summary>
+/// <summary>Tests the jobs table of the page.</summary>
 public sealed class JobsPageTests : PageFacts
 {
     [Fact]
-    public async Task Jobs_are_shown_with_durations_progress_next_run_and_their_whole_error()
+    public async Task Jobs_are_shown_with_duration_progress_next_run_and_the_full_error()
     {
         var term = await LeadAsync(Memory);
         var now = BootClock.Instance.GetUtcNow();
@@ -34,19 +34,19 @@ public sealed class JobsPageTests : PageFacts
         var page = await dashboard.PageAsync(">reindex</th>", ">migrations</th>", "n1 has led leader-election-demo since");
         Assert.Contains("<progress class=\"progress\" max=\"100\" value=\"42\" aria-label=\"Progress of reindex\">42 %</progress>", page, StringComparison.Ordinal);
         Assert.Matches("data-tick=\"in\" data-at=\"[^\"]+\">2 h 29 min</span>", page);
-        Assert.Contains("3 jobs run here only", page, StringComparison.Ordinal);
+        Assert.Contains("3 jobs run only on this node", page, StringComparison.Ordinal);
         Assert.Contains("1.2 s", page, StringComparison.Ordinal);
         Assert.Contains($"<pre>{error.Replace("<", "&lt;", StringComparison.Ordinal).Replace(">", "&gt;", StringComparison.Ordinal)}</pre>", page, StringComparison.Ordinal);
         Assert.Contains("<tr role=\"row\" id=\"job-leader-election-demo-migrations\">", page, StringComparison.Ordinal);
         Assert.Contains("<tr role=\"row\" class=\"error\" id=\"error-leader-election-demo-migrations\">", page, StringComparison.Ordinal);
-        Assert.Matches("<span class=\"more\">\\s*due\\s*</span>", page);
-        Assert.Contains("none planned", page, StringComparison.Ordinal);
+        Assert.Matches("<span class=\"secondary\">\\s*due\\s*</span>", page);
+        Assert.Contains("not scheduled", page, StringComparison.Ordinal);
 
         ValueTask WriteAsync(JobState state) => Memory.WriteAsync(term, JobState.KeyPrefix + state.Job, state.ToJson(), CancellationToken.None);
     }
 
     [Fact]
-    public async Task The_last_twenty_runs_are_bars_that_tell_what_came_of_them()
+    public async Task Last_twenty_runs_are_shown_as_bars_with_their_outcomes()
     {
         var term = await LeadAsync(Memory);
         var now = BootClock.Instance.GetUtcNow();
@@ -63,10 +63,10 @@ public sealed class JobsPageTests : PageFacts
         await Memory.WriteAsync(term, "jobs/reindex/runs", PastRun.ToJson(runs), CancellationToken.None);
         var dashboard = await DashboardAsync(Memory);
 
-        var page = await dashboard.PageAsync("<legend class=\"unseen\">Last runs of reindex</legend>");
+        var page = await dashboard.PageAsync("<legend class=\"visually-hidden\">Last runs of reindex</legend>");
         Assert.Equal(20, Regex.Count(page, "<input type=\"radio\" name=\"runs-leader-election-demo-reindex\""));
         Assert.Matches("(?s)<b data-outcome=\"failed\">failed</b> on n1, term\\s*<span class=\"term\" title=\"1797993619423483\" data-term=\"1797993619423483\">&#x2026;3483</span>.{0,40}took 22 ms.{0,200}no &lt;space&gt; left", page);
-        // While it waits, what came of the last run is seen; and the runs stand under the lane.
+        // A waiting job shows the outcome of its last run, and its runs appear below the timeline.
         Assert.Contains("waiting, last run done", page, StringComparison.Ordinal);
         Assert.Contains("<p class=\"lane-job\" aria-hidden=\"true\">reindex</p>", page, StringComparison.Ordinal);
     }

@@ -1,15 +1,15 @@
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
-using static AspireElection.Dashboard.Pictures;
+using static AspireElection.Dashboard.Snapshots;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>How a course is drawn.</summary>
+/// <summary>Tests the layout of a timeline.</summary>
 public sealed class LaneTests
 {
     [Fact]
-    public void Gaps_shorter_than_a_pixel_are_drawn_and_told()
+    public void Gap_narrower_than_a_pixel_is_drawn_with_its_duration()
     {
         var lane = Of(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 12, previous: 5, before: "n1")), TimelineRange.Day);
         var gap = Assert.Single(lane.Gaps);
@@ -19,7 +19,7 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void Gaps_that_no_eye_could_part_are_one()
+    public void Gaps_too_close_to_distinguish_are_merged()
     {
         var history = Enumerable.Range(1, 200).Select(i => Change(i, $"n{i % 3}", "14:00", 12, previous: i - 1, before: $"n{(i - 1) % 3}") with
         {
@@ -36,7 +36,7 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void A_day_of_many_changes_stays_small()
+    public void Day_with_many_leader_changes_has_a_bounded_number_of_boxes()
     {
         var history = Enumerable.Range(1, Transition.Kept).Select(i => Change(i, $"n{i % 3}", "14:00", 900, previous: i - 1, before: $"n{(i - 1) % 3}") with
         {
@@ -48,17 +48,17 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void A_window_is_cut_at_both_ends()
+    public void Segments_are_clipped_at_both_edges_of_the_lane()
     {
-        var picture = Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"));
-        var lane = Lane.Of(Course.Of(picture, new FixedClock()), FixedClock.At("14:02"), FixedClock.At("14:04"), TimelineRange.Minute);
+        var snapshot = Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"));
+        var lane = Lane.Of(Course.Of(snapshot, new FixedClock()), FixedClock.At("14:02"), FixedClock.At("14:04"), TimelineRange.Minute);
         Assert.Equal(["n1", "n2"], lane.Boxes.Select(b => b.Stretch.Node));
         Assert.Equal((0.0, 50.0), (lane.Boxes[0].Left, Math.Round(lane.Boxes[0].Left + lane.Boxes[0].Width + lane.Gaps[0].Width, 6)));
         Assert.Equal(FixedClock.At("14:04"), lane.Stretches[^1].To);
     }
 
     [Fact]
-    public void A_leader_of_this_very_instant_is_within_the_lane()
+    public void Leader_elected_at_the_current_instant_is_drawn_inside_the_lane()
     {
         var lane = Of(Led("n2", 6, "14:30", Change(6, "n2", "14:30", 500)), TimelineRange.Minute);
         Assert.Equal("n2", lane.Boxes[^1].Stretch.Node);
@@ -66,7 +66,7 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void Labels_of_gaps_do_not_overlap()
+    public void Gap_labels_do_not_overlap()
     {
         var gaps = Enumerable.Range(0, 40).Select(i => new LaneBox(
             i * 2.5, 0.2, new Stretch(StretchKind.Leaderless, FixedClock.Now, FixedClock.Now), 1, TimeSpan.Zero)).ToList();
@@ -82,17 +82,17 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void A_node_keeps_its_colour_whoever_leads()
+    public void Node_color_does_not_depend_on_the_current_leader()
     {
         var one = new NodeColours(Led("n1", 5, "14:01", Change(5, "n1", "14:01"), Change(6, "n2", "14:02")));
         var other = new NodeColours(Led("n2", 6, "14:01", Change(5, "n1", "14:01"), Change(6, "n2", "14:02")));
         Assert.Equal((one.Of("n1"), one.Of("n2")), (other.Of("n1"), other.Of("n2")));
         Assert.NotEqual(one.Of("n1"), one.Of("n2"));
-        Assert.Equal("n0", one.Of("somebody else"));
+        Assert.Equal("n0", one.Of("unknown-node"));
     }
 
-    private static Lane Of(ElectionPicture picture, TimelineRange range) =>
-        Lane.Of(Course.Of(picture, new FixedClock()), FixedClock.Now - range.Length, FixedClock.Now, range);
+    private static Lane Of(ElectionPicture snapshot, TimelineRange range) =>
+        Lane.Of(Course.Of(snapshot, new FixedClock()), FixedClock.Now - range.Length, FixedClock.Now, range);
 
     private static void Within(Lane lane) =>
         Assert.All(lane.Boxes.Concat(lane.Gaps), b => Assert.True(b is { Left: >= 0, Width: > 0 } && b.Left + b.Width < 100.0001, $"{b}"));

@@ -4,18 +4,18 @@ using AspireElection.Dashboard.Live;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Follows a page as its script does: a whole rendering first, then what has changed of it.</summary>
+/// <summary>Reads live updates as the page's script does: a full rendering first, then patches.</summary>
 internal sealed class LiveBoardReader(Stream live, CancellationToken limit) : IAsyncDisposable
 {
     private readonly IAsyncEnumerator<SseItem<string>> _events = SseParser.Create(live).EnumerateAsync(limit).GetAsyncEnumerator(limit);
     private List<string> _parts = [];
 
-    /// <summary>How long each event was, in characters; the first is the whole page.</summary>
+    /// <summary>The length of each event, in characters. The first event is the full page.</summary>
     public List<int> Lengths { get; } = [];
 
     public async Task<string> NextAsync(string awaited)
     {
-        Assert.True(await _events.MoveNextAsync(), $"The events ended before: {awaited}");
+        Assert.True(await _events.MoveNextAsync(), $"The event stream ended while waiting for: {awaited}");
         var (kind, data) = (_events.Current.EventType, _events.Current.Data);
         Lengths.Add(data.Length);
         if (kind == "board")
@@ -29,7 +29,7 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken limit) : IA
     {
         while (!(await NextAsync(shown)).Contains(shown, StringComparison.Ordinal))
         {
-            // The next one may show it.
+            // Keep reading until a rendering contains the text.
         }
     }
 

@@ -5,7 +5,9 @@ using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What tests of the page start from: an election in a folder or in memory, workers and dashboards. All end with the test.</summary>
+/// <summary>
+/// The base class of the page tests. It creates stores, workers and pages, and disposes them after each test.
+/// </summary>
 public abstract class PageFacts : IAsyncLifetime
 {
     protected const string Election = "leader-election-demo";
@@ -17,7 +19,7 @@ public abstract class PageFacts : IAsyncLifetime
 
     protected string Folder => _folder.Path;
 
-    /// <summary>Where the workers elect, and where a dashboard looks unless it is given another store.</summary>
+    /// <summary>The store of the workers, and of a page unless the test supplies another.</summary>
     protected IElectionStore Files => field ??= Own(new FileStore(Folder, BootClock.Instance));
 
     protected IElectionStore Memory => field ??= Own(new InProcessStore(BootClock.Instance));
@@ -40,7 +42,7 @@ public abstract class PageFacts : IAsyncLifetime
     private protected async Task<WorkerInProcess> LeaderAsync(string flags = "--node-id n1", params string[] variables) =>
         Own(await WorkerInProcess.LeaderAsync($"--lock-dir \"{Folder}\" {flags}", variables));
 
-    /// <summary>A process that obeys the drills of <see cref="AdminDashboardAsync"/>.</summary>
+    /// <summary>Starts a worker process that accepts the drills of <see cref="AdminDashboardAsync"/>.</summary>
     private protected WorkerProcess StartWorker(string node, string lease = "10s") =>
         Own(new WorkerProcess($"--lock-dir \"{Folder}\" --node-id {node} --lease-duration {lease}", $"ELECTION_ADMIN_TOKEN={WorkersToken}"));
 

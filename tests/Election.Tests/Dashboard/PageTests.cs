@@ -7,18 +7,18 @@ using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What the election page shows, without a browser.</summary>
+/// <summary>Tests the HTML of the election page without a browser.</summary>
 public sealed class PageTests : PageFacts
 {
     [Fact]
-    public async Task A_led_election_is_shown_with_leader_term_members_and_jobs()
+    public async Task Page_shows_the_leader_term_members_and_jobs()
     {
         var first = await LeaderAsync("--node-id n1 --priority 7");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2 --observer true");
         var dashboard = await DashboardAsync();
         string[] jobs = [">migrations</th>", ">cache-warming</th>", ">stale-members</th>", ">alerts</th>"];
         var page = await dashboard.PageAsync(
-            [.. jobs, "All is well: n1 has led leader-election-demo since", "Members <span class=\"count\">2</span>", "data-state=\"skipped\"", "data-state=\"waiting\""]);
+            [.. jobs, "Healthy: n1 has led leader-election-demo since", "Members <span class=\"count\">2</span>", "data-state=\"skipped\"", "data-state=\"waiting\""]);
 
         var term = (await first.ElectionAsync()).GetProperty("term").GetInt64();
         Assert.Contains($"<span class=\"value number\"><span class=\"term\" title=\"{term}\" data-term=\"{term}\">&#x2026;{term % 10_000:0000}</span>", page, StringComparison.Ordinal);
@@ -30,7 +30,7 @@ public sealed class PageTests : PageFacts
     }
 
     [Fact]
-    public async Task A_store_that_is_away_is_told_with_the_last_that_was_known_and_its_return_too()
+    public async Task Store_outage_shows_the_last_known_state_until_the_store_recovers()
     {
         var store = new InterceptedStore(Memory);
         var term = await LeadAsync(store, "n1");
@@ -38,29 +38,29 @@ public sealed class PageTests : PageFacts
         await dashboard.PageAsync("n1 has led leader-election-demo since");
 
         store.Away = new StoreUnavailableException("The store is not reachable; start it.");
-        var page = await dashboard.PageAsync("This page cannot see who leads leader-election-demo", "The store is not reachable; start it.");
-        Assert.Contains("What follows is the last that was known, at ", page, StringComparison.Ordinal);
+        var page = await dashboard.PageAsync("The leader of leader-election-demo is unknown", "The store is not reachable; start it.");
+        Assert.Contains("Showing the last known state, from ", page, StringComparison.Ordinal);
         Assert.Contains("<span class=\"name\">n1</span>", page, StringComparison.Ordinal);
         Assert.Contains($"<span class=\"value number\"><span class=\"term\" title=\"{term.Token}\"", page, StringComparison.Ordinal);
-        Assert.Contains("unknown while the store is away", page, StringComparison.Ordinal);
+        Assert.Contains("unknown while the store is unavailable", page, StringComparison.Ordinal);
 
         store.Away = null;
-        await dashboard.PageAsync("All is well: n1 has led");
+        await dashboard.PageAsync("Healthy: n1 has led");
     }
 
     [Fact]
-    public async Task An_election_without_workers_shows_the_command_that_starts_one()
+    public async Task Election_without_workers_shows_the_command_that_starts_one()
     {
         var dashboard = await DashboardAsync();
         var page = await dashboard.PageAsync(
-            "No worker takes part in leader-election-demo yet.", "<pre tabindex=\"0\" role=\"group\" aria-label=",
+            "No workers have joined leader-election-demo yet.", "<pre tabindex=\"0\" role=\"group\" aria-label=",
             "<code>dotnet run --project Workers -- --node-id node-1 --store file --lock-dir ");
         // The path is quoted if it contains spaces or backslashes.
         Assert.Matches($"--lock-dir (['\"]?){Regex.Escape(Folder)}\\1</code>", WebUtility.HtmlDecode(page));
     }
 
     [Fact]
-    public async Task A_page_of_somebody_else_is_refused_by_its_host()
+    public async Task Request_with_an_unknown_host_name_is_rejected()
     {
         var dashboard = await DashboardAsync();
         Assert.Equal(HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/", "elsewhere.example"));
@@ -69,15 +69,15 @@ public sealed class PageTests : PageFacts
     }
 
     [Fact, FullTier]
-    public async Task An_open_page_is_told_of_a_new_leader_within_a_second()
+    public async Task Live_page_shows_a_new_leader_within_a_second()
     {
         var dashboard = await DashboardAsync();
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         await using var live = await dashboard.Http.GetStreamAsync("/live", limit.Token);
         await using var boards = new LiveBoardReader(live, limit.Token);
-        await boards.UntilAsync("No worker takes part");
+        await boards.UntilAsync("No workers have joined");
 
-        // Other tests share the machine: one change of three that comes in time shows that none waits for a period.
+        // Other tests share the machine. One fast update out of three proves that updates do not wait for a timer.
         var took = new List<TimeSpan>();
         foreach (var node in new[] { "n1", "n2", "n3" })
         {
@@ -88,6 +88,6 @@ public sealed class PageTests : PageFacts
             await Files.ReleaseAsync(term, limit.Token);
         }
 
-        Assert.True(took.Min() < TimeSpan.FromSeconds(1), $"The changes were told after {string.Join(", ", took)}.");
+        Assert.True(took.Min() < TimeSpan.FromSeconds(1), $"The changes were shown after {string.Join(", ", took)}.");
     }
 }

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What the page's address asks for.</summary>
+/// <summary>Tests the parsing of the page's query string.</summary>
 public sealed class PageViewTests
 {
     [Theory]
@@ -16,7 +16,7 @@ public sealed class PageViewTests
     [InlineData("at=2026-11-21T15:03:22+01:00", "2026-11-21T14:03:22.000")]
     [InlineData("", null)]
     [InlineData("at=&election=", null)]
-    public void A_moment_is_read_in_the_usual_forms(string query, string? at)
+    public void At_parameter_accepts_the_common_time_formats(string query, string? at)
     {
         var view = Read(query);
         Assert.Null(view.Problem);
@@ -24,14 +24,14 @@ public sealed class PageViewTests
     }
 
     [Theory]
-    [InlineData("at=yesterday", "at is 'yesterday'; allowed: a moment such as 2026-11-21T14:10:00Z")]
+    [InlineData("at=yesterday", "at is 'yesterday'; allowed: a time such as 2026-11-21T14:10:00Z")]
     [InlineData("at=2026-13-41T00:00:00Z", "at is '2026-13-41T00:00:00Z'; allowed")]
     [InlineData("at=0001-01-01T00:00:00Z", "at is '0001-01-01T00:00:00Z'; allowed")]
-    [InlineData("at=2026-11-21T14:10:01Z", "a moment that has not come yet")]
+    [InlineData("at=2026-11-21T14:10:01Z", "which is in the future")]
     [InlineData("at=2026-11-21T14:03:22Z&at=2026-11-21T14:03:23Z", "at is '2026-11-21T14:03:22Z,2026-11-21T14:03:23Z'")]
-    [InlineData("range=1h", "range is '1h'; allowed: 1m, 15m, 24h")]
+    [InlineData("range=1h", "range is '1h'; allowed: auto, 1m, 15m, 24h")]
     [InlineData("election=c", "election is 'c'; this page shows: a, b")]
-    public void What_cannot_be_shown_is_named_in_one_line_and_the_present_is_shown(string query, string line)
+    public void Invalid_parameter_produces_a_one_line_error_and_the_live_view(string query, string line)
     {
         var view = Read(query);
         Assert.Null(view.At);
@@ -40,7 +40,7 @@ public sealed class PageViewTests
     }
 
     [Fact]
-    public void A_link_to_a_transition_is_not_before_it()
+    public void Link_to_a_transition_rounds_its_time_up()
     {
         var at = FixedClock.At("14:03:22") + TimeSpan.FromTicks(1);
         var link = PageLinks.Still(at, "a", Timeline.TimelineRange.Day);

@@ -2,18 +2,18 @@ using AspireElection.Dashboard.Live;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What is sent of a rendering makes the next one out of the last.</summary>
+/// <summary>Verifies that a patch transforms one rendering into the next.</summary>
 public sealed class PatchTests
 {
     [Fact]
-    public void Any_rendering_is_made_of_any_other()
+    public void Patch_transforms_any_rendering_into_any_other()
     {
         var random = new Random(11);
         string[] words = ["<td>", "</td>", "a", "b 🎉", "b 🎊", "", "c 12:00:01", "c 12:00:02", "🎉"];
         for (var round = 0; round < 400; round++)
         {
             var old = Lines(random.Next(60));
-            // Mostly like the last one.
+            // The next rendering is mostly the same as the previous one.
             var next = old.SelectMany(l => random.Next(12) switch { 0 => [], 1 => [l, Line()], 2 => [Line()], _ => (string[])[l] }).ToArray();
             Assert.Equal(next, Made(old, next));
             Assert.Equal(old, Made(next, old));
@@ -25,7 +25,7 @@ public sealed class PatchTests
     }
 
     [Fact]
-    public void What_stays_is_not_sent()
+    public void Patch_omits_unchanged_parts()
     {
         string[] old = [.. Enumerable.Range(0, 1000).Select(i => $"<td data-label=\"Row\">{i}</td>")];
         Assert.Equal("[]", Patch.Between(old, old));

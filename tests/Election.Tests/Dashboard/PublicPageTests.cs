@@ -3,33 +3,33 @@ using AspireElection.Dashboard.Nodes;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>The page where others than the users of its machine reach it.</summary>
+/// <summary>Tests a page that other machines can reach.</summary>
 public sealed class PublicPageTests : PageFacts
 {
     private const string Open = "ASPNETCORE_HTTP_PORTS=0";
 
     [Fact]
-    public async Task It_has_no_drills_and_asks_no_worker()
+    public async Task Public_page_has_no_failover_tests_and_queries_no_workers()
     {
         await LeaderAsync();
         var dashboard = await StartAsync("DASHBOARD_ADMIN_TOKEN=0123456789abcdef", "ELECTION_ADMIN_TOKEN=0123456789abcdef");
         var page = await dashboard.PageAsync(
-            "n1 has led", "so it is read-only.", "It asks no worker for version and round trip", "It is not asked: DASHBOARD_WORKER_HOSTS does not allow its host");
-        Assert.DoesNotContain("Run a drill", page, StringComparison.Ordinal);
+            "n1 has led", "so it is read-only", "It queries no workers for version and store latency", "Not queried: DASHBOARD_WORKER_HOSTS does not allow this host");
+        Assert.DoesNotContain("run-a-drill", page, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NotFound, (await dashboard.Http.GetAsync("/admin?token=0123456789abcdef")).StatusCode);
         using var form = new FormUrlEncodedContent([]);
         Assert.Equal(HttpStatusCode.NotFound, (await dashboard.Http.PostAsync("/drills", form)).StatusCode);
     }
 
     [Fact]
-    public async Task It_asks_the_workers_that_it_is_allowed_to()
+    public async Task Public_page_queries_only_the_allowed_worker_hosts()
     {
         var worker = await LeaderAsync();
         await JoinAsync("other", $"http://localhost:{worker.Http.BaseAddress!.Port}");
         var dashboard = await StartAsync("DASHBOARD_WORKER_HOSTS=127.0.0.0/8");
         var version = (await worker.ElectionAsync()).GetProperty("version").GetString();
         await dashboard.PageAsync(
-            "It asks the workers at 127.0.0.0/8 for", $"data-fact=\"version\">{version}</span>", "It is not asked: DASHBOARD_WORKER_HOSTS does not allow its host");
+            "It queries the workers at 127.0.0.0/8 for", $"data-fact=\"version\">{version}</span>", "Not queried: DASHBOARD_WORKER_HOSTS does not allow this host");
     }
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class PublicPageTests : PageFacts
     [InlineData("elsewhere.example.org", false)]
     [InlineData("10.0.0.7.example.org", false)]
     [InlineData("", false)]
-    public async Task It_is_known_by_its_addresses_and_by_the_names_that_were_given(string host, bool known)
+    public async Task Public_page_accepts_IP_addresses_and_the_configured_host_names(string host, bool known)
     {
         var dashboard = await StartAsync("DASHBOARD_HOSTS=elections.example.org,*.inner.example");
         Assert.Equal(known ? HttpStatusCode.OK : HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/health", host));
@@ -60,7 +60,7 @@ public sealed class PublicPageTests : PageFacts
     [InlineData("http://127.0.0.1:8080", false)]
     [InlineData("http://10.1.2.3:8080/elsewhere", false)]
     [InlineData("http://worker-1@127.0.0.1:8080", false)]
-    public void Whom_it_may_ask_is_told_by_names_addresses_and_ranges(string address, bool asked)
+    public void Allowed_worker_hosts_match_names_addresses_and_ranges(string address, bool asked)
     {
         var settings = DashboardSettings.Read(
             ["--worker-hosts", "10.0.0.0/8,fd00::7,worker-1,*.workers.example", "--urls", "http://*:8080"], _ => null, [])!;
@@ -70,7 +70,7 @@ public sealed class PublicPageTests : PageFacts
     private async Task<DashboardInProcess> StartAsync(params string[] variables)
     {
         var dashboard = await DashboardAsync(null, [Open, .. variables]);
-        // It listens on every address: the test goes over this machine's own.
+        // The page listens on all interfaces, and the test connects through loopback.
         dashboard.Http.BaseAddress = new Uri($"http://127.0.0.1:{dashboard.Http.BaseAddress!.Port}");
         return dashboard;
     }

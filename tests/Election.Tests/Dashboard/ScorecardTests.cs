@@ -3,12 +3,12 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>All faults one after the other, on real processes.</summary>
+/// <summary>Runs all faults in sequence against real worker processes.</summary>
 [FullTier]
 public sealed class ScorecardTests : PageFacts
 {
     [Fact]
-    public async Task A_test_of_the_failover_gives_a_card_with_each_fault()
+    public async Task Running_all_tests_produces_a_scorecard_row_for_each_fault()
     {
         // The faults last 5 seconds and must outlast the lease.
         await Task.WhenAll(Enumerable.Range(1, 3).Select(i => StartWorker($"n{i}", lease: "2500ms").ListensAsync()));
@@ -19,16 +19,16 @@ public sealed class ScorecardTests : PageFacts
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
         Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("all")).Status);
-        // Another one would be a fault of this one.
+        // A second run is rejected, because its faults would interfere with the first.
         Assert.Equal(HttpStatusCode.TooManyRequests, (await visitor.SendAsync("all")).Status);
 
         var card = "";
         await Wait.UntilAsync(
-            async () => (card = await dashboard.Http.GetStringAsync("/scorecard.md")).Contains("| Kill the process |", StringComparison.Ordinal) && !card.Contains("goes on", StringComparison.Ordinal),
+            async () => (card = await dashboard.Http.GetStringAsync("/scorecard.md")).Contains("| Kill process |", StringComparison.Ordinal) && !card.Contains("still running", StringComparison.Ordinal),
             "the card is complete",
             () => card,
             TimeSpan.FromMinutes(3));
-        foreach (var fault in new[] { "Resign", "Pause renewals, 5 s", "Cut off from the store, 5 s", "Kill the process" })
-            Assert.True(Regex.IsMatch(card, $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d leads (again, )?in term …\d{{4}} \|$"), $"{fault}:\n{card}");
+        foreach (var fault in new[] { "Resign", "Pause renewals, 5 s", "Disconnect from store, 5 s", "Kill process" })
+            Assert.True(Regex.IsMatch(card, $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d became leader (again )?in term …\d{{4}} \|$"), $"{fault}:\n{card}");
     }
 }

@@ -2,7 +2,7 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>The command of an empty page is one that a worker understands.</summary>
+/// <summary>Verifies that a worker accepts the start command that an empty election page suggests.</summary>
 public sealed class StartCommandTests
 {
     private const string Prefix = "dotnet run --project Workers -- ";
@@ -10,12 +10,12 @@ public sealed class StartCommandTests
     [Theory]
     [InlineData("--lock-dir /tmp/a'b", "", "--node-id node-1 --store file --lock-dir '/tmp/a'\\''b'")]
     [InlineData("--lock-name a,b --lock-dir /tmp/a", "", "--node-id node-1 --lock-name a --store file --lock-dir /tmp/a")]
-    [InlineData("", "ConnectionStrings__redis=h:1,password=geheim", "--node-id node-1 --store redis   # with ConnectionStrings__redis set as for this dashboard")]
-    [InlineData("", "ConnectionStrings__etcd=http://h:1", "--node-id node-1 --store etcd   # with ConnectionStrings__etcd set as for this dashboard")]
-    [InlineData("", "DATABASE_URL=postgres://u:geheim@h/d", "--node-id node-1 --store postgres   # with DATABASE_URL set as for this dashboard")]
+    [InlineData("", "ConnectionStrings__redis=h:1,password=geheim", "--node-id node-1 --store redis   # use the same ConnectionStrings__redis as the election page")]
+    [InlineData("", "ConnectionStrings__etcd=http://h:1", "--node-id node-1 --store etcd   # use the same ConnectionStrings__etcd as the election page")]
+    [InlineData("", "DATABASE_URL=postgres://u:geheim@h/d", "--node-id node-1 --store postgres   # use the same DATABASE_URL as the election page")]
     [InlineData("--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102", "ELECTION_CLUSTER_KEY=geheim geheim geheim",
-        "--node-id a --store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102   # with ELECTION_CLUSTER_KEY set as for this dashboard, and most of the peers have to run")]
-    public void It_names_the_dashboards_own_store(string flags, string variable, string command)
+        "--node-id a --store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102   # use the same ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running")]
+    public void Start_command_uses_the_same_store_as_the_page(string flags, string variable, string command)
     {
         var environment = variable.Split('=', 2);
         var problems = new List<string>();

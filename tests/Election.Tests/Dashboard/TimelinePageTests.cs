@@ -4,97 +4,112 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>The timeline, a moment of the past and an incident, as the page hands them out over a real store.</summary>
+/// <summary>Tests the timeline, the view of a past time and the incident export against a real store.</summary>
 public sealed class TimelinePageTests : PageFacts
 {
     [Fact]
-    public async Task The_timeline_outlives_the_dashboard_and_shows_transitions_gaps_and_the_last_failover()
+    public async Task Timeline_shows_transitions_gaps_and_the_last_failover_and_survives_a_page_restart()
     {
         var (_, second) = await HandOverAsync(Files);
         for (var run = 0; run < 2; run++)
         {
             await using var dashboard = await DashboardInProcess.StartAsync(Folder);
             var page = await dashboard.PageAsync(
-                "node-1 resigned; node-2 led 12 ms later", "<p>node-1 resigned; node-2 led 12 ms later.</p>", "<b>drain</b> <span>3.2 ms</span>",
-                "class=\"gap-text", ">12 ms</text>", "class=\"box n0\"", "class=\"box n1\"", "last failover 12 ms, graceful", "<b>not known</b>");
+                "node-1 resigned; node-2 took over after 12 ms", "<p>node-1 resigned; node-2 took over after 12 ms.</p>", "<b>drain</b> <span>3.2 ms</span>",
+                "class=\"gap-text", ">12 ms</text>", "class=\"box n0\"", "class=\"box n1\"", "last failover 12 ms, graceful");
             Assert.Contains($"?election={Election}&amp;term={second.Token}", page, StringComparison.Ordinal);
-            Assert.Contains($"nobody led for 12 ms", page, StringComparison.Ordinal);
-            Assert.Contains("aria-current=\"true\">15 min</a>", page, StringComparison.Ordinal);
+            Assert.Contains("no leader for 12 ms", page, StringComparison.Ordinal);
+            Assert.Contains("aria-current=\"true\">Auto</a>", page, StringComparison.Ordinal);
             Assert.Contains("aria-current=\"true\">24 h</a>", await dashboard.Http.GetStringAsync("/?range=24h"), StringComparison.Ordinal);
             Assert.DoesNotContain("style=", page, StringComparison.Ordinal);
         }
     }
 
     [Fact]
-    public async Task A_new_leader_is_in_the_live_lane_of_each_range_with_its_entry()
+    public async Task Default_timeline_fits_the_history_and_an_explicit_range_keeps_its_full_length()
+    {
+        await HandOverAsync(Memory);
+        var dashboard = await DashboardAsync(Memory);
+
+        var fitted = await dashboard.PageAsync("node-1 resigned; node-2 took over after 12 ms");
+        var explicitRange = await dashboard.Http.GetStringAsync("/?range=15m");
+
+        Assert.Contains("<body data-range=\"auto\"", fitted, StringComparison.Ordinal);
+        Assert.DoesNotContain("no data", fitted, StringComparison.Ordinal);
+        Assert.Contains("aria-current=\"true\">15 min</a>", explicitRange, StringComparison.Ordinal);
+        Assert.Contains("<b>no data</b>", explicitRange, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task New_leader_and_its_transition_appear_in_the_live_timeline_of_every_range()
     {
         var dashboard = await DashboardAsync(Memory);
-        await dashboard.PageAsync("No worker takes part");
-        foreach (var (range, node) in new[] { ("1m", "n1"), ("15m", "n2"), ("24h", "n3") })
+        await dashboard.PageAsync("No workers have joined");
+        foreach (var (range, node) in new[] { ("1m", "n1"), ("15m", "n2"), ("24h", "n3"), ("auto", "n4") })
         {
             using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
             await using var live = await dashboard.Http.GetStreamAsync($"/live?range={range}", limit.Token);
             await using var boards = new LiveBoardReader(live, limit.Token);
             var term = await LeadAsync(Memory, node);
             await boards.UntilAsync($"<title>{node} led in term {term.Token}");
-            // Entries follow the change that they tell of.
+            // A leader records its transition after it acquires the lease.
             await WriteAsync(Memory, term, new Transition { Term = term.Token, Node = node, At = DateTimeOffset.UtcNow, Reason = "expired", PreviousNode = "gone", LeaderlessMs = 40 });
-            await boards.UntilAsync($"gone fell silent; {node} led 40 ms later");
+            await boards.UntilAsync($"gone stopped renewing its lease; {node} took over after 40 ms");
             await Memory.ReleaseAsync(term, limit.Token);
-            await boards.UntilAsync("nobody has led since");
+            await boards.UntilAsync("no leader since");
         }
 
         Assert.Equal(HttpStatusCode.BadRequest, (await dashboard.Http.GetAsync(new Uri("/live?range=2h", UriKind.Relative))).StatusCode);
     }
 
     [Fact]
-    public async Task A_moment_of_the_past_has_an_address()
+    public async Task At_parameter_shows_the_state_at_a_past_time()
     {
         var (first, second) = await HandOverAsync(Memory);
         var dashboard = await DashboardAsync(Memory);
-        await dashboard.PageAsync("node-1 resigned; node-2 led 12 ms later");
+        await dashboard.PageAsync("node-1 resigned; node-2 took over after 12 ms");
 
         var history = await Transition.ReadAllAsync(Memory, Election, CancellationToken.None);
         var then = await dashboard.Http.GetStringAsync(Path(history[0].At.AddSeconds(20)));
-        Assert.Contains($"node-1 led {Election} in term &#x2026;{first.Token % 10_000:0000}, since", then, StringComparison.Ordinal);
-        Assert.Contains("Then nobody led for 12 ms: node-1 resigned.", then, StringComparison.Ordinal);
-        Assert.Contains("<a href=\"./?range=1m\">back to now</a>", then, StringComparison.Ordinal);
-        Assert.Contains("data-still=\"true\"", then, StringComparison.Ordinal);
+        Assert.Contains($"node-1 had led {Election} in term &#x2026;{first.Token % 10_000:0000} since", then, StringComparison.Ordinal);
+        Assert.Contains("Then there was no leader for 12 ms: node-1 resigned.", then, StringComparison.Ordinal);
+        Assert.Contains("<a href=\"./?range=1m\">Back to live view</a>", then, StringComparison.Ordinal);
+        Assert.Contains("data-historical=\"true\"", then, StringComparison.Ordinal);
         Assert.Contains("class=\"at\"", then, StringComparison.Ordinal);
-        // The link of the list leads to the term that it tells of.
+        // The link of a list entry opens the term that the entry describes.
         var link = then.Split("class=\"when\" href=\"")[1].Split('"')[0].Replace("&amp;", "&", StringComparison.Ordinal);
-        Assert.Contains($"node-2 led {Election} in term &#x2026;{second.Token % 10_000:0000}", await dashboard.Http.GetStringAsync(new Uri(link, UriKind.Relative)), StringComparison.Ordinal);
-        Assert.Contains("is not known", await dashboard.Http.GetStringAsync(Path(history[0].At.AddDays(-1))), StringComparison.Ordinal);
+        Assert.Contains($"node-2 had led {Election} in term &#x2026;{second.Token % 10_000:0000}", await dashboard.Http.GetStringAsync(new Uri(link, UriKind.Relative)), StringComparison.Ordinal);
+        Assert.Contains("is unknown", await dashboard.Http.GetStringAsync(Path(history[0].At.AddDays(-1))), StringComparison.Ordinal);
 
         using var bad = await dashboard.Http.GetAsync(new Uri("/?at=<b>&range=1m", UriKind.Relative));
         Assert.Equal(HttpStatusCode.BadRequest, bad.StatusCode);
         var page = await bad.Content.ReadAsStringAsync();
-        Assert.Contains("at is &#x27;&lt;b&gt;&#x27;; allowed: a moment such as", page, StringComparison.Ordinal);
+        Assert.Contains("at is &#x27;&lt;b&gt;&#x27;; allowed: a time such as", page, StringComparison.Ordinal);
         Assert.Contains($"node-2 has led {Election} since", page, StringComparison.Ordinal);
 
         static Uri Path(DateTimeOffset at) => new($"/?at={at.UtcDateTime:s}Z&election={Election}&range=1m", UriKind.Relative);
     }
 
     [Fact]
-    public async Task An_incident_is_handed_out_as_three_lines_of_markdown()
+    public async Task Incident_export_returns_three_lines_of_Markdown()
     {
         var dashboard = await DashboardAsync(Memory);
         using (var none = await AskAsync(""))
             Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
         var (first, second) = await HandOverAsync(Memory);
-        await dashboard.PageAsync("node-1 resigned; node-2 led 12 ms later");
+        await dashboard.PageAsync("node-1 resigned; node-2 took over after 12 ms");
 
         using var last = await AskAsync($"?election={Election}");
         Assert.Equal("text/markdown; charset=utf-8", last.Content.Headers.ContentType!.ToString());
         Assert.True(last.Headers.CacheControl!.NoStore);
         var lines = (await last.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(3, lines.Length);
-        Assert.Contains($"node-1 resigned (term {first.Token}); **node-2** leads in term {second.Token}.", lines[0], StringComparison.Ordinal);
-        Assert.StartsWith("Nobody led for **12 ms**; reason: resigned", lines[1], StringComparison.Ordinal);
+        Assert.Contains($"node-1 resigned (term {first.Token}); **node-2** became leader in term {second.Token}.", lines[0], StringComparison.Ordinal);
+        Assert.StartsWith("No leader for **12 ms**; reason: resigned", lines[1], StringComparison.Ordinal);
         Assert.Contains($"node-2 has led in term {second.Token} since", lines[2], StringComparison.Ordinal);
 
         using var named = await AskAsync($"?election={Election}&term={first.Token}");
-        Assert.Contains("**node-1** leads", await named.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("**node-1** became leader", await named.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         foreach (var (query, status) in new[]
             { ("?term=1", HttpStatusCode.NotFound), ("?term=-1", HttpStatusCode.BadRequest), ("?term=x", HttpStatusCode.BadRequest), ("?election=x", HttpStatusCode.NotFound) })
         {
@@ -107,22 +122,22 @@ public sealed class TimelinePageTests : PageFacts
     }
 
     [Fact]
-    public async Task A_history_that_cannot_be_read_is_said_and_hides_no_election_that_is_fine()
+    public async Task Unreadable_history_is_reported_and_the_election_stays_healthy()
     {
         var store = new InterceptedStore(Memory) { OnReadLog = () => throw new StoreUnavailableException("the log is damaged") };
         await using var node = new Candidate(Election, store, new ElectionOptions { NodeId = "node-1" });
         await node.UntilLeadingAsync();
         var dashboard = await DashboardAsync(store);
-        await dashboard.PageAsync("All is well: node-1 has led", "not shown as of now: the log is damaged.");
+        await dashboard.PageAsync("Healthy: node-1 has led", "missing or out of date: the log is damaged.");
         using var incident = await dashboard.Http.GetAsync(new Uri($"/incident.md?election={Election}", UriKind.Relative));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, incident.StatusCode);
 
         store.OnReadLog = null;
         await Wait.UntilAsync(
-            async () => !(await dashboard.Http.GetStringAsync("/")).Contains("not shown as of now", StringComparison.Ordinal), "the history is read");
+            async () => !(await dashboard.Http.GetStringAsync("/")).Contains("missing or out of date", StringComparison.Ordinal), "the history is read");
     }
 
-    /// <summary>Node-1 led from two minutes ago, resigned a minute ago, and node-2 leads since.</summary>
+    /// <summary>Records that node-1 became leader two minutes ago and handed over to node-2 one minute ago.</summary>
     private static async Task<(Term First, Term Second)> HandOverAsync(IElectionStore store)
     {
         var first = await LeadAsync(store, "node-1");

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Somebody with a browser: keeps the key that the admin link gives, and shows each answer before following a redirect.</summary>
+/// <summary>Simulates a browser user. It stores the key from the admin link and does not follow redirects.</summary>
 internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposable
 {
     private HttpClient? _http;
@@ -14,19 +14,21 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
         Timeout = TimeSpan.FromSeconds(20),
     };
 
-    /// <summary>Empty for who was not let in.</summary>
+    /// <summary>The admin key, or an empty string if the visitor has no access.</summary>
     public string Key { get; set; } = "";
 
     public async Task<HttpStatusCode> OpenAsync(string token)
     {
         using var answer = await Http.GetAsync($"/admin?token={Uri.EscapeDataString(token)}");
-        Assert.False(answer.Headers.Contains("Set-Cookie"), "every port of this host would be sent it");
+        Assert.False(answer.Headers.Contains("Set-Cookie"), "A cookie would be sent to every port of this host.");
         if (answer.IsSuccessStatusCode)
             Key = Value(await answer.Content.ReadAsStringAsync(), "key");
         return answer.StatusCode;
     }
 
-    /// <summary>What the page's script asks for; empty where nobody is let in.</summary>
+    /// <summary>
+    /// Gets the forms as the page's script does. Returns an empty string if the visitor has no access.
+    /// </summary>
     public async Task<string> FormsAsync(string range = "15m")
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"/drills?range={range}");
@@ -36,14 +38,14 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
         return await answer.Content.ReadAsStringAsync();
     }
 
-    /// <summary>Fills the form of the page and sends it.</summary>
+    /// <summary>Fills in and submits the failover test form.</summary>
     public async Task<(HttpStatusCode Status, string Text)> SendAsync(string drill, string node = "leader", string? host = null, string? key = null)
     {
         using var answer = await SendAsync(Fields(await FormsAsync(), drill, node, key), host);
         return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
     }
 
-    /// <summary>What a browser would send of the page's form.</summary>
+    /// <summary>Returns the fields that a browser would submit for the form.</summary>
     public static Dictionary<string, string> Fields(string forms, string drill, string node = "leader", string? key = null) => new()
     {
         ["key"] = key ?? Value(forms, "key"),
@@ -66,7 +68,7 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
 
     public void Dispose() => _http?.Dispose();
 
-    /// <summary>Of the form of the drills, which alone is sent by POST; empty where there is none.</summary>
+    /// <summary>Returns a field of the first POST form, which is a failover test form, or an empty string.</summary>
     private static string Value(string page, string name) => PostForm().Match(page) is { Success: true } form
         && Regex.Match(form.Value, $"name=\"{name}\" value=\"([^\"]*)\"") is { Success: true } field ? field.Groups[1].Value : "";
 

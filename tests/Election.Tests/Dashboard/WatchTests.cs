@@ -6,14 +6,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>How often the dashboard asks the store, and what of the answers it renders the page for at once.</summary>
+/// <summary>Tests how often the monitor reads the store, and which changes trigger an immediate rendering.</summary>
 public sealed class WatchTests : PageFacts
 {
     private int _lists;
     private int _histories;
 
     [Fact]
-    public async Task A_history_that_cannot_be_read_is_asked_for_once_a_second_and_told_once()
+    public async Task Unreadable_history_is_retried_once_per_second_and_signaled_only_once()
     {
         var store = Counted(Memory);
         store.OnReadLog += () => throw new StoreUnavailableException("the log is damaged");
@@ -23,36 +23,36 @@ public sealed class WatchTests : PageFacts
             var next = changed.Next;
             var (lists, histories) = (_lists, _histories);
             await ListedAsync(4);
-            // Lists are read once a second: on a busy machine both are late.
+            // The member list is also read once per second, so it is a reference that slows down equally under load.
             Assert.InRange(_histories - histories, 0, 2 * (_lists - lists) + 2);
             Assert.False(next.IsCompleted);
-            Assert.Equal("the log is damaged", watch.Picture.HistoryTrouble);
+            Assert.Equal("the log is damaged", watch.Snapshot.HistoryTrouble);
 
             next = changed.Next;
             store.OnReadLog = null;
             await next.WaitAsync(TimeSpan.FromSeconds(20));
-            await Wait.UntilAsync(() => watch.Picture.HistoryTrouble is null, "the history is read");
+            await Wait.UntilAsync(() => watch.Snapshot.HistoryTrouble is null, "the history is read");
         });
     }
 
     [Fact]
-    public async Task What_is_read_again_and_is_the_same_renders_no_page_and_a_renewal_of_a_long_lease_none_either()
+    public async Task Unchanged_history_renewals_of_a_long_lease_and_heartbeats_signal_no_change()
     {
         var store = Counted(Memory);
         var term = await LeadAsync(store);
         await AppendAsync(12);
         await WatchAsync(store, async (watch, changed) =>
         {
-            // The last of the quick reads after a new leader.
+            // Wait for the last of the rapid history reads that follow a new leader.
             await Wait.UntilAsync(() => _histories >= 7, "the history is read again");
             var next = changed.Next;
-            var lease = watch.Picture.LeaseEndsAt;
+            var lease = watch.Snapshot.LeaseEndsAt;
             Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, TimeSpan.FromMinutes(2), CancellationToken.None));
-            await Wait.UntilAsync(() => watch.Picture.LeaseEndsAt > lease, "the renewal is seen");
+            await Wait.UntilAsync(() => watch.Snapshot.LeaseEndsAt > lease, "the renewal is seen");
             await store.HeartbeatAsync(new Member(Election, new CandidateId("n2", "1"), Role.Follower, 0, null, 0), CancellationToken.None);
             await ListedAsync(2);
             Assert.False(next.IsCompleted);
-            Assert.Contains(watch.Picture.Members, m => m.Id.NodeId == "n2");
+            Assert.Contains(watch.Snapshot.Members, m => m.Id.NodeId == "n2");
 
             await store.ReleaseAsync(term, CancellationToken.None);
             await next.WaitAsync(TimeSpan.FromSeconds(20));
@@ -69,7 +69,7 @@ public sealed class WatchTests : PageFacts
         OnReadLog = () => Interlocked.Increment(ref _histories),
     };
 
-    /// <summary>Watches until all has been read once, and what was new is told.</summary>
+    /// <summary>Starts a monitor and runs the test after the initial reads and their change signals are done.</summary>
     private async Task WatchAsync(InterceptedStore store, Func<ElectionWatch, ChangeSignal, Task> test)
     {
         var changed = new ChangeSignal();
@@ -80,7 +80,7 @@ public sealed class WatchTests : PageFacts
         var running = watch.RunAsync(store, stop.Token);
         try
         {
-            await Wait.UntilAsync(() => watch.Picture is { IsComplete: true, Leader: not null }, "all is read");
+            await Wait.UntilAsync(() => watch.Snapshot is { IsComplete: true, Leader: not null }, "the initial reads are complete");
             await ListedAsync(2);
             await test(watch, changed);
         }
@@ -91,10 +91,10 @@ public sealed class WatchTests : PageFacts
         }
     }
 
-    /// <summary>Until the members have been asked for so often from now on.</summary>
+    /// <summary>Waits until the member list has been read the given number of additional times.</summary>
     private Task ListedAsync(int times)
     {
         var from = Volatile.Read(ref _lists);
-        return Wait.UntilAsync(() => Volatile.Read(ref _lists) >= from + times, $"the members are read {times} times more");
+        return Wait.UntilAsync(() => Volatile.Read(ref _lists) >= from + times, $"the members are read {times} more times");
     }
 }

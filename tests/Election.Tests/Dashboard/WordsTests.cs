@@ -3,11 +3,11 @@ using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Dashboard.Words;
 using AspireElection.Jobs;
-using static AspireElection.Dashboard.Pictures;
+using static AspireElection.Dashboard.Snapshots;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Transitions, health, moments and incidents in words.</summary>
+/// <summary>Tests the display text of transitions, health summaries, past times and incident reports.</summary>
 public sealed class WordsTests
 {
     private static readonly ElectionPicture s_handed = Led(
@@ -17,69 +17,74 @@ public sealed class WordsTests
         });
 
     [Theory]
-    [InlineData("resigned", 12.0, "a", "a resigned; b led 12 ms later")]
-    [InlineData("preempted", 0.4, "a", "a made way for one of higher priority; b led less than 1 ms later")]
-    [InlineData("stopped", 2500.0, "a", "a was stopped and handed over; b led 2.5 s later")]
-    [InlineData("expired", 120.0, "a", "a fell silent; b led 120 ms later")]
-    [InlineData("died", 30.0, "a", "the process of a ended; b led 30 ms later")]
-    [InlineData("disconnected", 150.0, "a", "the connection of a closed; b led 150 ms later")]
-    [InlineData("lost", null, "a", "a lost the seat; b led after a time that is not known")]
-    [InlineData("resigned", 12.0, "b", "b resigned; b led again 12 ms later")]
-    [InlineData("unknown", null, null, "who led before is not known; b led after a time that is not known")]
-    [InlineData("first", null, null, "b became the first leader that is known")]
-    public void A_transition_is_told_with_its_reason(string reason, double? gap, string? before, string words)
+    [InlineData("resigned", 12.0, "a", "a resigned; b took over after 12 ms")]
+    [InlineData("preempted", 0.4, "a", "a yielded to a higher-priority candidate; b took over after less than 1 ms")]
+    [InlineData("stopped", 2500.0, "a", "a shut down and handed over; b took over after 2.5 s")]
+    [InlineData("expired", 120.0, "a", "a stopped renewing its lease; b took over after 120 ms")]
+    [InlineData("died", 30.0, "a", "the process of a exited; b took over after 30 ms")]
+    [InlineData("disconnected", 150.0, "a", "the connection of a closed; b took over after 150 ms")]
+    [InlineData("lost", null, "a", "a lost the lease; b took over after an unknown time")]
+    [InlineData("resigned", 12.0, "b", "b resigned; b became leader again after 12 ms")]
+    [InlineData("unknown", null, null, "the previous leader is unknown; b took over after an unknown time")]
+    [InlineData("first", null, null, "b became the first leader on record")]
+    public void Transition_is_described_with_its_reason_and_gap(string reason, double? gap, string? before, string words)
     {
         var course = Course.Of(Led("b", 6, "14:03", Change(6, "b", "14:03", gap, reason, 5, before)), new FixedClock());
         Assert.Equal(words, TransitionWords.Whole(course.Transitions[0]));
     }
 
     [Fact]
-    public void A_failover_has_one_number_and_says_where_it_may_have_been_longer()
+    public void Lower_bound_of_a_gap_is_shown_as_at_least_in_every_text()
     {
-        var picture = Led("b", 6, "14:03", Change(6, "b", "14:03", 7300, "expired", 5, "a") with { IsAtLeast = true, Steps = [new("silence", 1999.9), new("grant", 7300)] });
-        var course = Course.Of(picture, new FixedClock());
-        Assert.Equal("a fell silent; b led at least 7.3 s later", TransitionWords.Whole(course.Transitions[0]));
-        Assert.EndsWith("last failover at least 7.3 s, after a fell silent", HealthOf(picture), StringComparison.Ordinal);
-        Assert.Contains("Nobody led for **at least 7.3 s**", Report(picture), StringComparison.Ordinal);
+        var snapshot = Led("b", 6, "14:03", Change(6, "b", "14:03", 7300, "expired", 5, "a") with { IsAtLeast = true, Steps = [new("silence", 1999.9), new("grant", 7300)] });
+        var course = Course.Of(snapshot, new FixedClock());
+        Assert.Equal("a stopped renewing its lease; b took over after at least 7.3 s", TransitionWords.Whole(course.Transitions[0]));
+        Assert.EndsWith("last failover at least 7.3 s, after a stopped renewing its lease", HealthOf(snapshot), StringComparison.Ordinal);
+        Assert.Contains("No leader for **at least 7.3 s**", Report(snapshot), StringComparison.Ordinal);
         Assert.Equal(TimeSpan.FromSeconds(7.3), Assert.Single(course.Stretches, s => s.Kind == StretchKind.Leaderless).Length);
     }
 
-    /// <summary>Older workers wrote down some milliseconds there.</summary>
+    /// <summary>Older workers recorded a gap of a few milliseconds even if the reason was unknown.</summary>
     [Fact]
-    public void A_gap_before_which_nobody_knows_what_happened_is_not_known()
+    public void Gap_of_a_transition_with_an_unknown_reason_is_shown_as_unknown()
     {
-        var picture = Led("b", 6, "14:03", Change(6, "b", "14:03", 1, "unknown", 5, "a"));
-        Assert.EndsWith("b led after a time that is not known", TransitionWords.Whole(Course.Of(picture, new FixedClock()).Transitions[0]), StringComparison.Ordinal);
-        Assert.Contains("How long nobody led is not known", Report(picture), StringComparison.Ordinal);
+        var snapshot = Led("b", 6, "14:03", Change(6, "b", "14:03", 1, "unknown", 5, "a"));
+        Assert.EndsWith("b took over after an unknown time", TransitionWords.Whole(Course.Of(snapshot, new FixedClock()).Transitions[0]), StringComparison.Ordinal);
+        Assert.Contains("The leaderless time is unknown", Report(snapshot), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Health_is_one_line()
+    public void Health_summary_names_the_node_count_the_leader_and_the_last_failover()
     {
         Assert.Equal("0 nodes, node-2 has led since 14:03, last failover 12 ms, graceful", HealthOf(s_handed));
-        Assert.Equal("0 nodes, n1 has led since 20 Nov 14:03, no failover known", HealthOf(Led("n1", 5, "14:03") with
+        Assert.Equal("0 nodes, n1 has led since 20 Nov 14:03, no failovers recorded", HealthOf(Led("n1", 5, "14:03") with
         {
             Leader = new Leader("n1", "1", null, 5, FixedClock.At("14:03").AddDays(-1)),
         }));
-        Assert.EndsWith("last failover 2.1 s, after n1 fell silent", HealthOf(
+        Assert.EndsWith("last failover 2.1 s, after n1 stopped renewing its lease", HealthOf(
             Led("n2", 6, "14:03", Change(6, "n2", "14:03", 2100, "expired", 5, "n1"))), StringComparison.Ordinal);
-        Assert.EndsWith("last failover 30 ms, after the process of n1 ended", HealthOf(
+        Assert.EndsWith("last failover 30 ms, after the process of n1 exited", HealthOf(
             Led("n2", 6, "14:03", Change(6, "n2", "14:03", 30, "died", 5, "n1"))), StringComparison.Ordinal);
-        Assert.Contains("nobody has led since 14:09", HealthOf(s_handed with { Leader = null, Vacancy = new(FixedClock.At("14:09:30"), false, null, true) }), StringComparison.Ordinal);
+        Assert.Contains("no leader since 14:09", HealthOf(s_handed with { Leader = null, Vacancy = new(FixedClock.At("14:09:30"), false, null, true) }), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_moment_of_the_past_is_told_with_what_came_after()
+    public void Historical_summary_describes_the_state_and_what_followed()
     {
         Assert.Equal(
-            ("At 14:02:00 UTC node-1 led e in term 5, since 14:01:00.", "That lasted 1 min 59 s, until 14:02:59. Then nobody led for 12 ms: node-1 resigned."),
+            ("At 14:02:00 UTC, node-1 had led e in term 5 since 14:01:00.",
+                "The term lasted 1 min 59 s, until 14:02:59. Then there was no leader for 12 ms: node-1 resigned."),
             Still("14:02"));
         Assert.Equal(
-            ("At 14:02:59 UTC nobody led e, since 14:02:59: node-1 resigned.", "That lasted 12 ms, until 14:03:00. Then node-2 led, in term 6."),
+            ("At 14:02:59 UTC, e had been without a leader since 14:02:59: node-1 resigned.",
+                "The gap lasted 12 ms, until 14:03:00. Then node-2 became leader in term 6."),
             Still("14:02:59.995"));
-        Assert.Equal(("At 14:03:00 UTC node-2 led e in term 6, since 14:03:00.", "It is still leading, 7 min 0 s so far."), Still("14:03"));
         Assert.Equal(
-            ("At 09:00:00 UTC: who led e is not known, because there was no leader known before.", "Known again from 14:01:00. Then node-1 led, in term 5."),
+            ("At 14:03:00 UTC, node-2 had led e in term 6 since 14:03:00.", "It is still the leader after 7 min 0 s."),
+            Still("14:03"));
+        Assert.Equal(
+            ("The leader of e at 09:00:00 UTC is unknown because no earlier leader is recorded.",
+                "Data is available from 14:01:00. Then node-1 became leader in term 5."),
             Still("09:00"));
 
         static (string, string) Still(string at)
@@ -90,35 +95,35 @@ public sealed class WordsTests
     }
 
     [Fact]
-    public void An_incident_is_three_lines()
+    public void Incident_report_has_lines_for_the_change_the_gap_and_the_current_state()
     {
-        var picture = s_handed with
+        var snapshot = s_handed with
         {
             Jobs = [new JobState { Job = "a_b", Schedule = "once", State = "failed" }, new JobState { Job = "c", Schedule = "once", State = "done" }],
         };
         Assert.Equal(
-            """
-            **e**, 2026-11-21T14:03:00.000Z: node-1 resigned (term 5); **node-2** leads in term 6.
-            Nobody led for **12 ms**; reason: resigned; measured by the successor: drain 3.2 ms, release 2 ms, grant 7 ms, first job 4 ms.
-            Now, 2026-11-21T14:10:00.000Z: node-2 has led in term 6 since 2026-11-21T14:03:00.000Z; 0 members; 2 jobs, failed: a\_b.
-
-            """, Report(picture));
+            "**e**, 2026-11-21T14:03:00.000Z: node-1 resigned (term 5); **node-2** became leader in term 6.\n"
+                + "No leader for **12 ms**; reason: resigned; phases measured by the new leader: "
+                + "drain 3.2 ms, release 2 ms, grant 7 ms, first job 4 ms.\n"
+                + "As of 2026-11-21T14:10:00.000Z: node-2 has led in term 6 since 2026-11-21T14:03:00.000Z; "
+                + "0 members; 2 jobs, failed: a\\_b.\n",
+            Report(snapshot));
     }
 
     [Fact]
-    public void Odd_names_neither_break_lines_nor_become_markup()
+    public void Names_in_an_incident_report_cannot_inject_line_breaks_or_markup()
     {
         const string odd = "a\n# b\u2028[x](http://evil) <b> `c` *d* |\u202e@e";
-        var picture = Led(odd, 6, "14:03", Change(6, odd, "14:03", 12, "**x**\n", 5, odd) with { Steps = [new(odd, 1)] });
-        var report = Report(picture);
+        var snapshot = Led(odd, 6, "14:03", Change(6, odd, "14:03", 12, "**x**\n", 5, odd) with { Steps = [new(odd, 1)] });
+        var report = Report(snapshot);
         Assert.Equal(3, report.Count(c => c == '\n'));
-        Assert.Contains("**``a # b [x](http://evil) <b> `c` *d* | @e``** leads", report, StringComparison.Ordinal);
+        Assert.Contains("**``a # b [x](http://evil) <b> `c` *d* | @e``** became leader", report, StringComparison.Ordinal);
         Assert.DoesNotContain('\u202e', report);
         Assert.DoesNotContain('\u2028', report);
     }
 
     [Fact]
-    public void A_replay_is_one_bar_without_holes()
+    public void Failover_phases_fill_the_bar_contiguously()
     {
         var replay = Replay.OfLast(Course.Of(s_handed, new FixedClock()))!;
         Assert.Equal(16.3, replay.TotalMs, 6);
@@ -131,11 +136,11 @@ public sealed class WordsTests
         Assert.Equal(0, Replay.OfLast(Course.Of(odd, new FixedClock()))!.TotalMs);
     }
 
-    private static string HealthOf(ElectionPicture picture) => HealthLine.Of(picture, Course.Of(picture, new FixedClock()), FixedClock.Now);
+    private static string HealthOf(ElectionPicture snapshot) => HealthLine.Of(snapshot, Course.Of(snapshot, new FixedClock()), FixedClock.Now);
 
-    private static string Report(ElectionPicture picture)
+    private static string Report(ElectionPicture snapshot)
     {
-        var course = Course.Of(picture, new FixedClock());
-        return IncidentReport.Of(picture, course.Transitions[^1], course, FixedClock.Now);
+        var course = Course.Of(snapshot, new FixedClock());
+        return IncidentReport.Of(snapshot, course.Transitions[^1], course, FixedClock.Now);
     }
 }

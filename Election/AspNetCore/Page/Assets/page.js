@@ -1,265 +1,296 @@
-// The page follows the server: the first event carries a rendering of <main>, each later one what has changed of it. It is worked into the one
-// that is shown, so that focus, selection and scrolling stay. Without this script the page shows the state of its loading.
+// Keeps the election page up to date. The first server-sent event contains the HTML of <main>, and each later event
+// contains a patch. Updates are merged into the existing DOM, which preserves focus, selection and scroll position.
+// Without this script, the page shows the state at the time it was loaded.
 (() => {
   "use strict";
-  if (document.body.dataset.still) return; // A moment of the past stays as it is.
-  const silence = 5000; // The server sends at least once a second.
-  const unseen = 5000; // For so long a hidden page goes on following: who changes tabs and comes back sees no break.
-  const glance = 15000; // How often a hidden page looks, for its title and icon.
-  const link = document.getElementById("link");
-  const linkText = document.getElementById("link-text");
-  const skew = document.getElementById("skew");
-  const gone = document.getElementById("gone");
+  if (document.body.dataset.historical) return; // A view of a past time never changes.
+  const streamTimeout = 5000; // The server sends an event at least once per second.
+  const hiddenGracePeriod = 5000; // A hidden page stays connected this long, so a quick tab switch loses no update.
+  const hiddenPollInterval = 15000; // A hidden page polls to keep its title and icon current.
+  const connection = document.getElementById("link");
+  const connectionText = document.getElementById("link-text");
+  const skewBanner = document.getElementById("skew");
+  const disconnectedBanner = document.getElementById("gone");
   const icon = document.getElementById("icon");
-  let heardAt = Date.now();
-  let ahead = 0; // By how many milliseconds this browser's clock is ahead of the dashboard's.
+  let lastEventAt = Date.now();
+  let clockOffset = 0; // Milliseconds by which the browser's clock is ahead of the server's.
   let parts = [];
   let source;
   let openedAt;
-  let hiding;
-  let asking = false;
-  let refused = "";
+  let hiddenTimer;
+  let isReconnecting = false;
+  let rejection = "";
 
   const range = document.body.dataset.range;
-  const parse = html => new DOMParser().parseFromString(html, "text/html").getElementById("board");
+  const parse = html => new DOMParser().parseFromString(html, "text/html");
 
-  function morph(shown, fresh) {
-    if (shown.nodeType !== fresh.nodeType || shown.nodeName !== fresh.nodeName || (shown.id || "") !== (fresh.id || "")) {
-      shown.replaceWith(document.importNode(fresh, true));
+  function morph(current, updated) {
+    if (current.nodeType !== updated.nodeType || current.nodeName !== updated.nodeName
+      || (current.id || "") !== (updated.id || "")) {
+      current.replaceWith(document.importNode(updated, true));
       return;
     }
-    if (shown.nodeType !== Node.ELEMENT_NODE) {
-      if (shown.nodeValue !== fresh.nodeValue) shown.nodeValue = fresh.nodeValue;
+    if (current.nodeType !== Node.ELEMENT_NODE) {
+      if (current.nodeValue !== updated.nodeValue) current.nodeValue = updated.nodeValue;
       return;
     }
-    // What somebody has opened to read stays open, and what grows each second is counted here.
-    const kept = shown.nodeName === "DETAILS" ? "open" : "";
-    for (const { name } of [...shown.attributes]) if (name !== kept && !fresh.hasAttribute(name)) shown.removeAttribute(name);
-    for (const { name, value } of fresh.attributes) if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
-    if (!fresh.dataset?.tick) morphChildren(shown, [...fresh.childNodes]);
+    // A <details> element that the user has expanded stays open.
+    const preserved = current.nodeName === "DETAILS" ? "open" : "";
+    for (const { name } of [...current.attributes]) {
+      if (name !== preserved && !updated.hasAttribute(name)) current.removeAttribute(name);
+    }
+    for (const { name, value } of updated.attributes) {
+      if (current.getAttribute(name) !== value) current.setAttribute(name, value);
+    }
+    // This script writes the text of the counters, so the server sends them empty.
+    if (!updated.dataset?.tick) morphChildren(current, [...updated.childNodes]);
   }
 
-  // By id where there is one, else by place: a row that goes must not make another one of each that follows it.
-  function morphChildren(shown, fresh) {
-    const kept = new Set(fresh.map(child => child.id).filter(id => id));
-    fresh.forEach((child, place) => {
-      let here = shown.childNodes[place];
-      const own = child.id ? [...shown.children].find(element => element.id === child.id) : here && !kept.has(here.id) ? here : undefined;
-      // What goes is taken out before anything is moved: a move would take the focus away.
-      while (own && here && here !== own && !kept.has(here.id)) {
-        const next = here.nextSibling;
-        here.remove();
-        here = next;
+  // Matches children by ID if they have one, otherwise by position. Without the IDs, removing a row would rewrite
+  // every row after it.
+  function morphChildren(parent, updated) {
+    const keptIds = new Set(updated.map(child => child.id).filter(id => id));
+    updated.forEach((child, index) => {
+      let node = parent.childNodes[index];
+      const match = child.id ? [...parent.children].find(element => element.id === child.id)
+        : node && !keptIds.has(node.id) ? node : undefined;
+      // Obsolete nodes are removed first to avoid moving the match, because a moved element loses focus.
+      while (match && node && node !== match && !keptIds.has(node.id)) {
+        const next = node.nextSibling;
+        node.remove();
+        node = next;
       }
-      if (!own) shown.insertBefore(document.importNode(child, true), here ?? null);
+      if (!match) parent.insertBefore(document.importNode(child, true), node ?? null);
       else {
-        if (own !== here) shown.insertBefore(own, here);
-        morph(own, child);
+        if (match !== node) parent.insertBefore(match, node);
+        morph(match, child);
       }
     });
-    while (shown.childNodes.length > fresh.length) shown.lastChild.remove();
+    while (parent.childNodes.length > updated.length) parent.lastChild.remove();
   }
 
-  function show(html, now) {
-    const fresh = parse(html);
-    if (!fresh) return;
-    hear(now ?? Date.parse(fresh.dataset.now));
-    morph(document.getElementById("board"), fresh);
-    document.title = fresh.dataset.title;
-    if (icon.getAttribute("href") !== fresh.dataset.icon) icon.setAttribute("href", fresh.dataset.icon);
-    tell("live");
-    count();
-    runDown();
+  function render(html, serverTime) {
+    const board = parse(html).getElementById("board");
+    if (!board) return;
+    recordEvent(serverTime ?? Date.parse(board.dataset.now));
+    morph(document.getElementById("board"), board);
+    document.title = board.dataset.title;
+    if (icon.getAttribute("href") !== board.dataset.icon) icon.setAttribute("href", board.dataset.icon);
+    setConnectionState("live");
+    updateCounters();
+    updateLeaseBars();
   }
 
-  // Also where nothing has changed.
-  function hear(now) {
-    refused = "";
-    heardAt = Date.now();
-    ahead = heardAt - now;
-    compareClocks();
+  // Called for every event, including an empty patch.
+  function recordEvent(serverTime) {
+    rejection = "";
+    lastEventAt = Date.now();
+    clockOffset = lastEventAt - serverTime;
+    updateSkewBanner();
   }
 
-  // See Patch.cs for what a change is.
-  function change(changes, now) {
+  // Patch.cs describes the format of a change.
+  function applyPatch(changes, serverTime) {
     if (!changes.length) {
-      hear(now);
-      tell("live");
+      recordEvent(serverTime);
+      setConnectionState("live");
       return;
     }
     for (const [part, text, start, end] of changes.reverse()) {
       if (Array.isArray(text)) parts.splice(part, start, ...text);
       else parts[part] = parts[part].slice(0, start) + text + parts[part].slice(parts[part].length - end);
     }
-    show(parts.join(""), now);
+    render(parts.join(""), serverTime);
   }
 
-  // As Texts.cs writes durations.
-  function duration(ms) {
+  // Must produce the same text as the server's DisplayFormat.Duration.
+  function formatDuration(ms) {
     const s = Math.max(0, ms / 1000);
-    const [whole, minutes, hours] = [Math.floor(s), Math.floor(s / 60), Math.floor(s / 3600)];
-    return s < 10 ? `${s.toFixed(1)} s` : s < 60 ? `${whole} s` : minutes < 60 ? `${minutes} min ${whole % 60} s`
+    const [seconds, minutes, hours] = [Math.floor(s), Math.floor(s / 60), Math.floor(s / 3600)];
+    return s < 10 ? `${s.toFixed(1)} s` : s < 60 ? `${seconds} s` : minutes < 60 ? `${minutes} min ${seconds % 60} s`
       : hours < 24 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} d ${hours % 24} h`;
   }
 
-  function count() {
-    const now = Date.now() - ahead;
+  function formatAge(ms) {
+    return ms < 1000 ? "now" : `${formatDuration(Math.floor(ms / 1000) * 1000).replace(".0 s", " s")} ago`;
+  }
+
+  function updateCounters() {
+    const now = Date.now() - clockOffset;
     for (const element of document.querySelectorAll("#board [data-at]")) {
       const age = now - Date.parse(element.dataset.at);
-      const text = element.dataset.tick === "ago" ? (age < 1000 ? "now" : `${duration(Math.floor(age / 1000) * 1000).replace(".0 s", " s")} ago`)
-        : element.dataset.tick === "in" ? duration(-age)
-        : element.dataset.tick === "left" ? `${Math.max(0, Math.ceil(-age / 1000))} s` : duration(age);
+      const text = element.dataset.tick === "ago" ? formatAge(age)
+        : element.dataset.tick === "in" ? formatDuration(-age)
+        : element.dataset.tick === "left" ? `${Math.max(0, Math.ceil(-age / 1000))} s` : formatDuration(age);
       if (element.textContent !== text) element.textContent = text;
     }
   }
 
-  function tell(state) {
-    if (state === "gone") {
-      const at = new Date(heardAt).toISOString().slice(11, 19);
-      const text = refused
-        ? `This dashboard does not let the page follow: ${refused} What you see is of ${at} UTC. Trying again…`
-        : `This dashboard itself has not answered since ${at} UTC. What you see is of that time; the elections go on without it. Trying again…`;
-      if (gone.textContent !== text) gone.textContent = text;
-      document.title = refused ? "? not followed any more" : "? dashboard is away";
+  function setConnectionState(state) {
+    const isDisconnected = state === "disconnected";
+    if (isDisconnected) {
+      const at = new Date(lastEventAt).toISOString().slice(11, 19);
+      const text = rejection
+        ? `The server rejected live updates: ${rejection} Showing data from ${at} UTC. Retrying…`
+        : `The server of the election page is not responding. Showing data from ${at} UTC. `
+          + "The elections do not depend on this page. Retrying…";
+      if (disconnectedBanner.textContent !== text) disconnectedBanner.textContent = text;
+      document.title = rejection ? "? live updates rejected" : "? election page disconnected";
     }
-    if (link.dataset.link === state) return;
-    link.dataset.link = state;
-    document.body.classList.toggle("old", state === "gone");
-    linkText.textContent = { live: "live", gone: "no connection", opening: "connecting…" }[state];
-    gone.hidden = state !== "gone";
-    if (state === "gone") icon.setAttribute("href", "unreachable.svg");
+    if (connection.dataset.state === state) return;
+    connection.dataset.state = state;
+    document.body.classList.toggle("stale", isDisconnected);
+    connectionText.textContent = state === "connecting" ? "connecting…" : state;
+    disconnectedBanner.hidden = !isDisconnected;
+    if (isDisconnected) icon.setAttribute("href", "unreachable.svg");
   }
 
-  // Leads and gaps are by the clocks of store and nodes; who compares them with another clock should know how far it is off.
-  function compareClocks() {
-    const seconds = Math.round(ahead / 1000);
-    skew.hidden = !(Math.abs(seconds) > 5);
-    if (skew.hidden) return;
-    const text = `This browser's clock is ${Math.abs(seconds)} s ${seconds > 0 ? "ahead of" : "behind"} the dashboard's. All times here are by the clocks of store and nodes.`;
-    if (skew.textContent !== text) skew.textContent = text;
+  // Times on the page come from the clocks of the store and the nodes, so warn if the user's own clock differs.
+  function updateSkewBanner() {
+    const seconds = Math.round(clockOffset / 1000);
+    skewBanner.hidden = !(Math.abs(seconds) > 5);
+    if (skewBanner.hidden) return;
+    const text = `This browser's clock is ${Math.abs(seconds)} s ${seconds > 0 ? "ahead of" : "behind"} the server's. `
+      + "Times on this page come from the clocks of the store and the nodes.";
+    if (skewBanner.textContent !== text) skewBanner.textContent = text;
   }
 
-  // A lease runs down evenly. Where less motion is wanted, it steps with the seconds.
-  function runDown() {
+  function updateLeaseBars() {
     for (const bar of document.querySelectorAll(".bar")) {
-      const left = Math.max(0, Date.parse(bar.dataset.ends) - Date.now() + ahead);
+      const left = Math.max(0, Date.parse(bar.dataset.ends) - Date.now() + clockOffset);
       bar.querySelector(".left").setAttribute("width", `${100 * left / bar.dataset.length}%`);
       const text = bar.parentElement.querySelector(".left-text");
       if (text) text.textContent = left < 9950 ? `${(left / 1000).toFixed(1)} s` : `${Math.floor(left / 1000)} s`;
     }
   }
 
-  function open() {
+  function connect() {
     openedAt = Date.now();
     source = new EventSource(`live?range=${range}`);
     source.addEventListener("board", event => {
       parts = event.data.split(/(?=<)/);
-      show(event.data, Number(event.lastEventId) || Date.now());
+      render(event.data, Number(event.lastEventId) || Date.now());
     });
-    source.addEventListener("patch", event => change(JSON.parse(event.data), Number(event.lastEventId)));
-    source.onerror = () => tell("gone");
+    source.addEventListener("patch", event => applyPatch(JSON.parse(event.data), Number(event.lastEventId)));
+    source.onerror = () => setConnectionState("disconnected");
   }
 
-  // The browser tries again by itself, except after an answer that was no stream; and what that said it tells no script.
-  async function openAnew() {
-    if (asking) return;
-    asking = true;
+  // EventSource reconnects automatically, except after a response that is not an event stream. It does not expose
+  // that response either, so fetch is used to read the error message.
+  async function reconnect() {
+    if (isReconnecting) return;
+    isReconnecting = true;
     try {
-      const answer = await fetch(`live?range=${range}`, { signal: AbortSignal.timeout(10000) });
-      refused = answer.ok ? "" : (await answer.text()).slice(0, 200);
-      if (answer.ok) await answer.body.cancel();
-      if (answer.ok && source?.readyState === EventSource.CLOSED) open();
+      const response = await fetch(`live?range=${range}`, { signal: AbortSignal.timeout(10000) });
+      rejection = response.ok ? "" : (await response.text()).slice(0, 200);
+      if (response.ok) await response.body.cancel();
+      if (response.ok && source?.readyState === EventSource.CLOSED) connect();
     } catch {
-      refused = "";
+      rejection = "";
     } finally {
-      asking = false;
+      isReconnecting = false;
     }
-    if (refused && source) tell("gone");
+    if (rejection && source) setConnectionState("disconnected");
   }
 
-  // A browser has six connections to a host, and a stream takes one for as long as it is open: six tabs that somebody
-  // left open would let no seventh load and no form be sent. So a page that nobody sees only looks from time to time.
-  function follow() {
-    clearTimeout(hiding);
+  // Browsers allow six connections per host, and each event stream occupies one. Six open tabs would block a seventh
+  // tab and every form submission, so a hidden page closes its stream and polls instead.
+  function onVisibilityChange() {
+    clearTimeout(hiddenTimer);
     if (!document.hidden) {
-      if (!source) open();
+      if (!source) connect();
       return;
     }
-    hiding = setTimeout(() => {
+    hiddenTimer = setTimeout(() => {
       source?.close();
       source = undefined;
-    }, unseen);
+    }, hiddenGracePeriod);
   }
 
-  async function look() {
+  async function poll() {
     let html;
     try {
-      const answer = await fetch(`./?range=${range}`, { signal: AbortSignal.timeout(10000) });
-      html = answer.ok ? await answer.text() : undefined;
+      const response = await fetch(`./?range=${range}`, { signal: AbortSignal.timeout(10000) });
+      html = response.ok ? await response.text() : undefined;
     } catch {
-      // It is away.
+      // The server is unavailable, which is reported below.
     }
-    if (source) return; // Somebody looks again, and newer things may be shown by now.
-    if (html) show(html);
-    else tell("gone");
+    if (source) return; // The page became visible during the request and may already show newer data.
+    if (html) render(html);
+    else setConnectionState("disconnected");
   }
 
   const keyName = `election-admin ${new URL("./", location).pathname}`;
 
-  // The key of the drills is kept where pages of this very origin read it: a cookie would go to every port of this host.
-  async function openDrills() {
+  // The admin key is kept in local storage, which is scoped to this origin. A cookie would be sent to every port of
+  // the host.
+  async function initializeDrills() {
     const drills = document.getElementById("run-a-drill");
     if (!drills) return;
-    const given = drills.querySelector("input[name=key]")?.value;
-    if (given) {
-      localStorage.setItem(keyName, given);
+    const issuedKey = drills.querySelector("input[name=key]")?.value;
+    if (issuedKey) {
+      localStorage.setItem(keyName, issuedKey);
       if (location.pathname.endsWith("/admin")) history.replaceState(null, "", "./");
       return;
     }
     const key = localStorage.getItem(keyName);
-    if (key) await renewDrills(key);
+    if (key) await loadDrillForms(key);
   }
 
-  async function renewDrills(key) {
+  async function loadDrillForms(key) {
     const drills = document.getElementById("run-a-drill");
-    const answer = await fetch(`drills?range=${range}`, { headers: { "Election-Admin": key } });
-    if (answer.status === 403) localStorage.removeItem(keyName);
-    if (!answer.ok) return;
-    morph(drills, new DOMParser().parseFromString(await answer.text(), "text/html").getElementById("run-a-drill"));
+    const response = await fetch(`drills?range=${range}`, { headers: { "Election-Admin": key } });
+    if (response.status === 403) localStorage.removeItem(keyName);
+    if (!response.ok) return;
+    morph(drills, parse(await response.text()).getElementById("run-a-drill"));
   }
 
-  // Sent beside the page, which stays as it is, with the focus where it was.
-  async function order(event) {
+  // Submits the form with fetch, so the page does not reload and the focus is preserved.
+  async function submitDrill(event) {
     const form = event.target;
     if (form.getAttribute("action") !== "drills") return;
     event.preventDefault();
-    const kills = ["kill", "all"].includes(event.submitter?.value);
-    if (kills && !confirm(`${event.submitter.textContent.trim()}? It ends the process of ${form.elements.node.selectedOptions[0].text}.`)) return;
-    const said = document.getElementById("said");
-    said.textContent = "";
-    try {
-      const answer = await fetch("drills", { method: "POST", body: new URLSearchParams(new FormData(form, event.submitter)), headers: { "Election-Admin": form.elements.key.value } });
-      if (!answer.ok) said.textContent = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("h1")?.textContent ?? "It was refused.";
-      // Each form is good for one order.
-      await renewDrills(form.elements.key.value);
-    } catch {
-      said.textContent = "The dashboard did not answer: nothing is known of this order.";
+    const button = event.submitter;
+    if (["kill", "all"].includes(button?.value)) {
+      const option = form.elements.node.selectedOptions[0];
+      const target = button.value === "all" || option.value === "leader" ? "the leader" : option.text;
+      if (!confirm(`${button.textContent.trim()}? This terminates the process of ${target}.`)) return;
     }
+    const error = document.getElementById("said");
+    error.textContent = "";
+    try {
+      const response = await fetch("drills", {
+        method: "POST",
+        body: new URLSearchParams(new FormData(form, button)),
+        headers: { "Election-Admin": form.elements.key.value },
+      });
+      if (!response.ok) {
+        const heading = parse(await response.text()).querySelector("h1");
+        error.textContent = heading?.textContent ?? "The request was rejected.";
+      }
+      // Each form has a single-use nonce, so a new form is needed for the next request.
+      await loadDrillForms(form.elements.key.value);
+    } catch {
+      error.textContent = "The server of the election page did not respond. The request may or may not have run.";
+    }
+    // A "Run now" button in the jobs table can be far below the message.
+    if (error.textContent) error.scrollIntoView({ block: "nearest" });
   }
 
-  tell("opening");
-  follow();
-  openDrills().catch(() => {}); // The page says by itself that it is away.
-  document.addEventListener("visibilitychange", follow);
-  document.addEventListener("submit", order);
-  setInterval(() => { if (!source) look(); }, glance);
+  setConnectionState("connecting");
+  onVisibilityChange();
+  initializeDrills().catch(() => {}); // The connection banner already reports an unavailable server.
+  document.addEventListener("visibilitychange", onVisibilityChange);
+  document.addEventListener("submit", submitDrill);
+  setInterval(() => { if (!source) poll(); }, hiddenPollInterval);
   setInterval(() => {
     if (!source) return;
-    if (Date.now() - Math.max(heardAt, openedAt) > silence) tell("gone");
-    if (source.readyState === EventSource.CLOSED) openAnew();
+    if (Date.now() - Math.max(lastEventAt, openedAt) > streamTimeout) setConnectionState("disconnected");
+    if (source.readyState === EventSource.CLOSED) reconnect();
   }, 2000);
-  // Counters stop while the page is hidden or the dashboard is unavailable, because their data is not current.
-  const often = matchMedia("(prefers-reduced-motion: reduce)").matches ? 1000 : 100;
-  setInterval(() => { if (source && link.dataset.link === "live") runDown(); }, often);
-  setInterval(() => { if (source && link.dataset.link === "live") count(); }, 500);
+  // The lease bars shrink smoothly, or once per second if the user prefers reduced motion.
+  const leaseBarInterval = matchMedia("(prefers-reduced-motion: reduce)").matches ? 1000 : 100;
+  // Counters stop while the page is hidden or the server is unavailable, because their data is not current.
+  setInterval(() => { if (source && connection.dataset.state === "live") updateLeaseBars(); }, leaseBarInterval);
+  setInterval(() => { if (source && connection.dataset.state === "live") updateCounters(); }, 500);
 })();

@@ -1,15 +1,18 @@
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>The two secrets that open the drills. No record: the text of one would show them.</summary>
+/// <summary>
+/// The two secrets that enable failover tests. This is not a record, because a record's <c>ToString</c> would print
+/// them.
+/// </summary>
 internal sealed class AdminTokens(string? page, string? workers)
 {
-    /// <summary>What the admin link carries; null: nobody may run drills from this page.</summary>
+    /// <summary>The token in the admin link. If null, failover tests are disabled.</summary>
     public string? Page => page;
 
-    /// <summary>What the workers ask for; null: none of them would run one for this dashboard.</summary>
+    /// <summary>The admin token of the workers. If null, the page cannot authenticate to them.</summary>
     public string? Workers => workers;
 
-    /// <summary>Which settings are still to be given.</summary>
+    /// <summary>The names of the token variables that are not set.</summary>
     public IReadOnlyList<string> Missing =>
         [.. new[] { page is null ? PageSettings.PageToken : null, workers is null ? PageSettings.WorkersToken : null }.OfType<string>()];
 }

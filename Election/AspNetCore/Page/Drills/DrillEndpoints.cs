@@ -5,19 +5,19 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>The admin link, which gives the key; the forms for who has it; and where they are sent.</summary>
+/// <summary>The endpoints of the failover tests: the admin link, the forms and the scorecard.</summary>
 internal static class DrillEndpoints
 {
-    /// <summary>Where the admin link leads.</summary>
+    /// <summary>The path of the admin link.</summary>
     public const string AdminPath = "/admin";
 
-    /// <summary>Where the script gets the forms, and where they go.</summary>
+    /// <summary>The path that serves the forms (GET) and accepts their submissions (POST).</summary>
     public const string FormPath = "/drills";
 
-    /// <summary>Carries the key where the script asks for the forms, or sends one.</summary>
+    /// <summary>The header in which the script sends the admin key.</summary>
     public const string KeyHeader = "Election-Admin";
 
-    /// <summary>The part of the page that a form comes back to.</summary>
+    /// <summary>The ID of the results section, to which a form submission redirects.</summary>
     public const string Section = "drills";
 
     private const int LongestForm = 16 * 1024;
@@ -35,13 +35,16 @@ internal static class DrillEndpoints
         group.MapPost(FormPath, PageEndpoints.Answer(http => RunAsync(http, page))).WithMetadata(new RequestSizeLimitAttribute(LongestForm));
     }
 
-    /// <summary>The page with its forms. The script keeps the key, and takes the link out of the address.</summary>
+    /// <summary>
+    /// Redeems an admin link and renders the page with its forms. The script then stores the key and removes the token
+    /// from the address bar.
+    /// </summary>
     private static Task<IResult> OpenAsync(HttpContext http, ElectionPage page)
     {
         var session = page.Get<AdminSession>();
         if (!session.IsOffered)
-            return RefuseAsync(page, "This dashboard was started without drills; its page says how to enable them.", StatusCodes.Status404NotFound);
-        // A browser that loads pages ahead may throw this one away, and the link with it.
+            return RefuseAsync(page, "Failover tests are disabled. The election page explains how to enable them.", StatusCodes.Status404NotFound);
+        // A browser may discard a prefetched page, which would waste the single-use link.
         if (http.Request.Headers["Sec-Purpose"].Count > 0)
             return Task.FromResult(Results.StatusCode(StatusCodes.Status503ServiceUnavailable));
         http.Response.Headers.CacheControl = "no-store";
@@ -49,7 +52,7 @@ internal static class DrillEndpoints
             ? page.ShowAsync<Page>(StatusCodes.Status200OK, (nameof(Page.View), new PageView(TimelineRange.Default)), (nameof(Page.Key), key))
             : RefuseAsync(
                 page,
-                "This link does not open the drills: it was used before, or it is of another start of this dashboard. A browser that has the drills can make a new link.",
+                "This admin link is invalid, was already used, or was issued before the election page restarted. An admin can create a new one with 'Create admin link'.",
                 StatusCodes.Status401Unauthorized);
     }
 
@@ -68,25 +71,25 @@ internal static class DrillEndpoints
         var session = page.Get<AdminSession>();
         var form = await http.Request.ReadFormAsync(http.RequestAborted);
         return session.Has(form[DrillOrder.KeyField])
-            ? await page.ShowAsync<NewLink>(
+            ? await page.ShowAsync<AdminLinkPage>(
                 StatusCodes.Status200OK,
-                (nameof(NewLink.Address), $"{http.Request.Scheme}://{http.Request.Host}{http.Request.PathBase}{http.Request.Path}?token={session.NewLink()}"))
+                (nameof(AdminLinkPage.Address), $"{http.Request.Scheme}://{http.Request.Host}{http.Request.PathBase}{http.Request.Path}?token={session.NewLink()}"))
             : await RefuseAsync(page, NotLetIn, StatusCodes.Status403Forbidden);
     }
 
     private static async Task<IResult> RunAsync(HttpContext http, ElectionPage page)
     {
         var form = await http.Request.ReadFormAsync(http.RequestAborted);
-        // A page of somebody else can send a form to this one, but not read the key.
+        // The key also prevents cross-site request forgery: another site can post a form here, but cannot read the key.
         if (!await page.Get<AdminSession>().MayAsync(http, form[DrillOrder.KeyField]))
             return await RefuseAsync(page, NotLetIn, StatusCodes.Status403Forbidden);
         var back = PageLinks.Now(RangeOf(form[DrillOrder.RangeField]));
-        if (DrillOrder.Read(form, page.Get<Watches>().Pictures) is not { } order)
-            return await RefuseAsync(page, "The form names an election, a drill or a member that is not here any more: load the page again.", StatusCodes.Status400BadRequest, back);
+        if (DrillOrder.Read(form, page.Get<Watches>().Snapshots) is not { } order)
+            return await RefuseAsync(page, "The selected election, test or member no longer exists. Reload the page.", StatusCodes.Status400BadRequest, back);
         return !page.Get<SentForms>().TryTake(order.Number) || await BeginAsync(order, page)
-            // The script stays where it is.
+            // The script submits with fetch and needs no redirect.
             ? http.Request.Headers.ContainsKey(KeyHeader) ? Results.NoContent() : new SeeOther($"{back}#{Section}")
-            : await RefuseAsync(page, "Too many drills are under way: wait for their results.", StatusCodes.Status429TooManyRequests, back);
+            : await RefuseAsync(page, "Too many failover tests are running. Wait for them to finish.", StatusCodes.Status429TooManyRequests, back);
     }
 
     private static async Task<bool> BeginAsync(DrillOrder order, ElectionPage page) => order.Kind == DrillKind.Test
@@ -98,18 +101,18 @@ internal static class DrillEndpoints
         http.Response.Headers.CacheControl = "no-store";
         var election = (string?)http.Request.Query["election"] ?? page.Get<PageSettings>().Elections[0];
         return page.Get<Scorecards>().Of(election) is null
-            ? Results.Text("No failover test has run; the page has a button for it.", "text/plain; charset=utf-8", statusCode: StatusCodes.Status404NotFound)
+            ? Results.Text("There is no scorecard yet. Select 'Run all tests' on the election page.", "text/plain; charset=utf-8", statusCode: StatusCodes.Status404NotFound)
             : Results.Text(page.Get<Scorecards>().Markdown(election), "text/markdown; charset=utf-8");
     }
 
     private static TimelineRange RangeOf(string? name) => TimelineRange.Named(name) ?? TimelineRange.Default;
 
-    private const string NotLetIn = "Drills need the admin link of this dashboard.";
+    private const string NotLetIn = "Failover tests require admin access to the election page.";
 
     private static Task<IResult> RefuseAsync(ElectionPage page, string why, int status, string back = "./") =>
-        page.ShowAsync<Refused>(status, (nameof(Refused.Why), why), (nameof(Refused.Back), back));
+        page.ShowAsync<ErrorPage>(status, (nameof(ErrorPage.Message), why), (nameof(ErrorPage.ReturnUrl), back));
 
-    /// <summary>After a form the browser asks with GET, so that loading the page again repeats no drill.</summary>
+    /// <summary>A 303 redirect (Post/Redirect/Get), so that reloading the page does not repeat the test.</summary>
     private sealed class SeeOther(string location) : IResult
     {
         public Task ExecuteAsync(HttpContext httpContext)

@@ -1,25 +1,25 @@
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>What a node can be made to suffer.</summary>
-/// <param name="Name">As the worker's HTTP and the form call it.</param>
-/// <param name="Title">On its button.</param>
-/// <param name="Lasts">Whether it lasts for a while that is chosen.</param>
+/// <summary>A kind of drill, which is a fault injected into a node. The page calls drills "failover tests".</summary>
+/// <param name="Name">The name in the form and in the worker's admin route.</param>
+/// <param name="Title">The button label.</param>
+/// <param name="Lasts">Whether the user selects a duration for the fault.</param>
 internal sealed record DrillKind(string Name, string Title, bool Lasts)
 {
     public static readonly DrillKind Resign = new("resign", "Resign", Lasts: false);
     public static readonly DrillKind Pause = new("pause", "Pause renewals", Lasts: true);
-    public static readonly DrillKind Cut = new("cut", "Cut off from the store", Lasts: true);
-    public static readonly DrillKind Kill = new("kill", "Kill the process", Lasts: false);
+    public static readonly DrillKind Cut = new("cut", "Disconnect from store", Lasts: true);
+    public static readonly DrillKind Kill = new("kill", "Kill process", Lasts: false);
 
-    /// <summary>No drill, but told to the leader in the same way.</summary>
+    /// <summary>Runs a job immediately. It is not a fault, but it is sent to the leader like one.</summary>
     public static readonly DrillKind RunJob = new("run-job", "Run now", Lasts: false);
 
-    /// <summary>All that a node can suffer, one after the other, for a scorecard.</summary>
-    public static readonly DrillKind Test = new("all", "Test my failover", Lasts: false);
+    /// <summary>Runs every fault in sequence and produces a scorecard.</summary>
+    public static readonly DrillKind Test = new("all", "Run all tests", Lasts: false);
 
-    /// <summary>Those that a node suffers.</summary>
+    /// <summary>The individual faults.</summary>
     public static readonly IReadOnlyList<DrillKind> All = [Resign, Pause, Cut, Kill];
 
-    /// <summary>How long a drill may last, in seconds.</summary>
+    /// <summary>The selectable fault durations, in seconds.</summary>
     public static readonly IReadOnlyList<int> Seconds = [5, 10, 15, 30, 60, 120];
 }

@@ -3,7 +3,7 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>The last drills with their results, newest first; as long as this dashboard lives.</summary>
+/// <summary>The most recent drills and their results, newest first. They are kept in memory only.</summary>
 internal sealed class DrillList(Watches watches)
 {
     public const int Most = 20;
@@ -16,7 +16,10 @@ internal sealed class DrillList(Watches watches)
 
     public IReadOnlyList<DrillRun> All => Volatile.Read(ref _drills);
 
-    /// <summary>Null where too many are under way: a seat that is watched for many measures none.</summary>
+    /// <summary>
+    /// Adds a drill and assigns its number. Returns null if too many are running, because a leader change could not be
+    /// attributed to any one of them.
+    /// </summary>
     public DrillRun? TryAdd(DrillRun drill)
     {
         lock (_gate)
@@ -25,7 +28,7 @@ internal sealed class DrillList(Watches watches)
                 return null;
             drill = drill with { Number = ++_count };
             var kept = _drills.Insert(0, drill);
-            // One that is under way stays: its result has to find it.
+            // A running drill is never evicted, because its result has yet to be stored.
             if (kept.Count > Most)
                 kept = kept.RemoveAt(kept.FindLastIndex(d => d.State is not (DrillState.Asked or DrillState.Watched)));
             Volatile.Write(ref _drills, kept);

@@ -1,9 +1,9 @@
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>A drill and what came of it; never changed, only replaced.</summary>
+/// <summary>An immutable record of a drill and its result.</summary>
 internal sealed record DrillRun
 {
-    /// <summary>Counts from one in the life of this dashboard.</summary>
+    /// <summary>The sequence number, starting at 1 in each process.</summary>
     public int Number { get; init; }
 
     public required DateTimeOffset At { get; init; }
@@ -12,48 +12,48 @@ internal sealed record DrillRun
 
     public required DrillKind Kind { get; init; }
 
-    /// <summary>The job that is to run; null for a drill.</summary>
+    /// <summary>The job to run, or null for a fault.</summary>
     public string? Job { get; init; }
 
-    /// <summary>How long it lasts, where that is chosen.</summary>
+    /// <summary>The duration of the fault, if the kind has one.</summary>
     public TimeSpan? For { get; init; }
 
-    /// <summary>On whom; null when nobody led.</summary>
+    /// <summary>The target node, or null if there was none.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The newest term that was known before, 0 when none was.</summary>
+    /// <summary>The newest known term when the drill started, or 0.</summary>
     public long TermBefore { get; init; }
 
-    /// <summary>Who led in that term; null when nobody was known to.</summary>
+    /// <summary>The leader when the drill started, or null if none was known.</summary>
     public string? LedBefore { get; init; }
 
     public DrillState State { get; init; } = DrillState.Asked;
 
-    /// <summary>Who led next; null while nobody did.</summary>
+    /// <summary>The next leader, or null until one is elected.</summary>
     public Leader? Next { get; init; }
 
-    /// <summary>What there is to say otherwise, in one line.</summary>
+    /// <summary>A one-line description of any result other than a new leader.</summary>
     public string? Note { get; init; }
 }
 
-/// <summary>How far a drill has come.</summary>
+/// <summary>The progress of a drill. The member names are rendered in the <c>data-state</c> attribute.</summary>
 internal enum DrillState
 {
-    /// <summary>The node is being asked.</summary>
+    /// <summary>The request is being sent to the node.</summary>
     Asked,
 
-    /// <summary>The node obeys, or may; the seat is watched.</summary>
+    /// <summary>The node accepted the request, or may have, and the page is waiting for a new term.</summary>
     Watched,
 
-    /// <summary>Another term began.</summary>
+    /// <summary>A new term started.</summary>
     Changed,
 
-    /// <summary>The leader stayed, or nobody came, as long as the seat was watched.</summary>
+    /// <summary>No new term started before the timeout.</summary>
     Unchanged,
 
-    /// <summary>The leader runs the job.</summary>
+    /// <summary>The leader accepted the request to run the job.</summary>
     Obeyed,
 
-    /// <summary>The node did not obey.</summary>
+    /// <summary>The request was not sent, or the node did not accept it.</summary>
     Refused,
 }

@@ -6,22 +6,25 @@ using AspireElection.Dashboard.Words;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>Has a node suffer what was ordered, and measures how the seat goes on.</summary>
+/// <summary>Sends a drill to its target node and records the leader change that follows.</summary>
 internal sealed class DrillRunner(
     PageSettings settings, Watches watches, DrillList list, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestLease = TimeSpan.FromSeconds(1);
 
-    /// <summary>Ends with the node's answer; the seat is watched on. Null where too many drills are under way.</summary>
+    /// <summary>
+    /// Completes when the node responds; the election is then monitored in the background. Returns null if too many
+    /// drills are running.
+    /// </summary>
     public async Task<DrillRun?> RunAsync(DrillOrder order)
     {
-        var picture = watches.Of(order.Election);
-        var leader = picture.Leader;
+        var snapshot = watches.Of(order.Election);
+        var leader = snapshot.Leader;
         var target = order.Node is { } id
-            ? picture.Members.FirstOrDefault(m => m.Id == id) is { } member ? (id, member.Address) : ((CandidateId, string?)?)null
+            ? snapshot.Members.FirstOrDefault(m => m.Id == id) is { } member ? (id, member.Address) : ((CandidateId, string?)?)null
             : leader is null ? null : (new CandidateId(leader.NodeId, leader.Incarnation), leader.Address);
-        var before = leader ?? picture.Vacancy?.Last;
+        var before = leader ?? snapshot.Vacancy?.Last;
         if (list.TryAdd(new DrillRun
         {
             At = clock.GetUtcNow(),
@@ -38,30 +41,31 @@ internal sealed class DrillRunner(
         }
 
         if (target is not var (node, address))
-            Refuse(drill, order.Node is null ? "nobody leads" : "this member has left");
+            Refuse(drill, order.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
         else if (settings.OwnNode?.Invoke(order.Election) is { } own)
-            await OrderOwnAsync(drill, own, node, order.Job, picture.LeaseLength);
+            await OrderOwnAsync(drill, own, node, order.Job, snapshot.LeaseLength);
         else if (NodeClient.Place(address) is not { } place)
-            Refuse(drill, $"the address {address ?? "(none)"} is none of this machine: nothing was sent");
+            Refuse(drill, $"not sent: the address {address ?? "(none)"} is not a loopback address");
         else if (await ProblemAtAsync(place, order.Election, node) is { } problem)
-            Refuse(drill, $"{problem}: nothing was sent");
+            Refuse(drill, $"not sent: {problem}");
         else if (order.Job is { } job)
             await RunJobAsync(drill, place, node, job);
         else
-            await CallAsync(drill, said => ProblemOfAsync(place, drill, said, node), leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation), picture.LeaseLength);
+            await CallAsync(drill, said => ProblemOfAsync(place, drill, said, node), leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation), snapshot.LeaseLength);
         return drill;
     }
 
     /// <summary>
-    /// Asks, without the token, whether the node is still there. A port of this machine that a dead worker had may be
-    /// somebody else's by now. It is no proof, but who answers falsely gets nothing that opens another node.
+    /// Checks with an unauthenticated request that the node is still at its address, because another process may have
+    /// reused the port of a dead worker. The response can be forged, but an impostor receives nothing that is valid for
+    /// another node.
     /// </summary>
     private async Task<string?> ProblemAtAsync(Uri place, string election, CandidateId node)
     {
         try
         {
             var answers = await nodes.AskAsync(place, NodeClient.Long, lifetime.ApplicationStopping);
-            return answers.Any(a => a.IsOf(election, node)) ? null : $"at {place.Authority} answers another node";
+            return answers.Any(a => a.IsOf(election, node)) ? null : $"a different node responded at {place.Authority}";
         }
         catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
         {
@@ -69,27 +73,27 @@ internal sealed class DrillRunner(
         }
     }
 
-    /// <summary>In an application of its own, the page orders something of this very node alone.</summary>
+    /// <summary>Runs a drill on the local node. A page embedded in an application controls no other node.</summary>
     private async Task OrderOwnAsync(DrillRun drill, Candidate own, CandidateId node, string? job, TimeSpan lease)
     {
         if (own.Id != node)
-            Refuse(drill, $"use the page of {node.NodeId}: this one is that of {own.Id.NodeId}");
+            Refuse(drill, $"not sent: this page controls only {own.Id.NodeId}; open the election page of {node.NodeId}");
         else if (job is null && own.IsLeader)
             await CallAsync(drill, _ => ResignAsync(own), isLeader: true, lease);
         else if (job is not null && own.TryRunJob(job))
             Obey(drill);
         else
-            Refuse(drill, "it does not lead");
+            Refuse(drill, "rejected: the node is not the leader");
     }
 
     private static Task<string?> ResignAsync(Candidate own)
     {
-        // As long as the jobs drain: the seat is watched meanwhile.
+        // Not awaited, because resigning lasts until the jobs have drained. The caller monitors the election instead.
         _ = own.ResignAsync();
         return Task.FromResult<string?>(null);
     }
 
-    private void Obey(DrillRun drill) => list.Replace(drill with { State = DrillState.Obeyed, Note = $"{drill.Node} runs it; how it ends stands among the jobs" });
+    private void Obey(DrillRun drill) => list.Replace(drill with { State = DrillState.Obeyed, Note = $"{drill.Node} accepted the job; see the Jobs table for the outcome" });
 
     private async Task RunJobAsync(DrillRun drill, Uri place, CandidateId node, string job)
     {
@@ -99,10 +103,11 @@ internal sealed class DrillRunner(
             Obey(drill);
     }
 
-    /// <param name="drill">What was ordered.</param>
-    /// <param name="give">Gives the order; null where the node obeys.</param>
-    /// <param name="isLeader">Whether the node leads.</param>
-    /// <param name="lease">Of the election.</param>
+    /// <summary>Sends a fault to a node and starts waiting for the next term.</summary>
+    /// <param name="drill">The drill to run.</param>
+    /// <param name="give">Sends the command. Returns an error, or null if the node accepted it.</param>
+    /// <param name="isLeader">Whether the target is the leader.</param>
+    /// <param name="lease">The lease duration of the election.</param>
     private async Task CallAsync(DrillRun drill, Func<string, Task<string?>> give, bool isLeader, TimeSpan lease)
     {
         lease = lease < ShortestLease ? ShortestLease : lease;
@@ -111,7 +116,7 @@ internal sealed class DrillRunner(
         if (drill.For is { } length)
             order += $"?for={(int)length.TotalSeconds}s";
 
-        // Watched from before the call: the next leader may be there before the answer is.
+        // Monitoring starts before the request, because the next leader may be elected before the response arrives.
         using var refused = new CancellationTokenSource();
         var sent = clock.GetTimestamp();
         var watched = WatchAsync(drill, sent, limit, refused.Token);
@@ -127,11 +132,14 @@ internal sealed class DrillRunner(
         await watched;
         Refuse(drill, problem);
 
-        // What was seen counts once the answer is known, so that a drill which was refused has no result.
+        // The result is published only after the node has responded, so a rejected drill never shows a leader change.
         async Task EndAsync(Task<DrillRun> end) => list.Replace(await end);
     }
 
-    /// <summary>Null where the node obeys, or may: a killed one may not come to answer.</summary>
+    /// <summary>
+    /// Sends a command to a worker and returns an error, or null if the worker accepted it or may have. A killed worker
+    /// can exit before it responds.
+    /// </summary>
     private async Task<string?> ProblemOfAsync(Uri place, DrillRun drill, string order, CandidateId node)
     {
         try
@@ -139,10 +147,10 @@ internal sealed class DrillRunner(
             return await nodes.OrderAsync(place, drill.Election, order, node, settings.Admin.Workers!, lifetime.ApplicationStopping) switch
             {
                 HttpStatusCode.Accepted => null,
-                HttpStatusCode.Conflict => "refused: it does not lead (409)",
-                HttpStatusCode.Unauthorized => $"refused: its {PageSettings.WorkersToken} is another one than this dashboard's (401)",
-                HttpStatusCode.NotFound => $"refused: it was started without {PageSettings.WorkersToken}, or is of an older version: update it (404)",
-                var status => $"refused: it answered {(int)status}",
+                HttpStatusCode.Conflict => "rejected: the node is not the leader (409)",
+                HttpStatusCode.Unauthorized => $"rejected: the node and the election page have different values of {PageSettings.WorkersToken} (401)",
+                HttpStatusCode.NotFound => $"rejected: the node was started without {PageSettings.WorkersToken}, or runs an older version and must be updated (404)",
+                var status => $"rejected: the node returned HTTP {(int)status}",
             };
         }
         catch (HttpRequestException exception) when (exception.HttpRequestError == HttpRequestError.ConnectionError)
@@ -151,7 +159,7 @@ internal sealed class DrillRunner(
         }
         catch (HttpRequestException exception) when (drill.Kind != DrillKind.Kill)
         {
-            return $"{Describe(exception, place)}: it may have obeyed";
+            return $"{Describe(exception, place)}; the request may still have run";
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
         {
@@ -167,37 +175,37 @@ internal sealed class DrillRunner(
             while (true)
             {
                 var change = watches.Changed.Next;
-                var picture = watches.Of(drill.Election);
+                var snapshot = watches.Of(drill.Election);
                 var passed = clock.GetElapsedTime(sent);
-                if (picture.Leader is { } leader && leader.Term > drill.TermBefore)
+                if (snapshot.Leader is { } leader && leader.Term > drill.TermBefore)
                     return drill with { State = DrillState.Changed, Next = leader };
                 if (passed >= limit)
-                    return drill with { State = DrillState.Unchanged, Note = Unchanged(picture, drill, passed) };
+                    return drill with { State = DrillState.Unchanged, Note = Unchanged(snapshot, drill, passed) };
                 await ChangeSignal.WaitAsync(change, limit - passed, end.Token);
             }
         }
         catch (OperationCanceledException)
         {
-            // The node refused, or the dashboard stops: there is no result.
+            // The node rejected the drill or the host is stopping, so there is no result.
             return drill;
         }
     }
 
-    private static string Unchanged(ElectionPicture picture, DrillRun drill, TimeSpan passed) => picture switch
+    private static string Unchanged(ElectionPicture snapshot, DrillRun drill, TimeSpan passed) => snapshot switch
     {
-        { Trouble: not null } => "unknown: the store does not answer the dashboard",
-        { Leader: { } leader } => $"the leader stayed: {leader.NodeId}, term {leader.Term}",
-        _ when drill.LedBefore is null => "nobody has led since",
-        _ => $"nobody leads after {Texts.Duration(passed)}",
+        { Trouble: not null } => "unknown: the election page cannot reach the store",
+        { Leader: { } leader } => $"no leader change: {leader.NodeId} is still the leader in term {leader.Term}",
+        _ when drill.LedBefore is null => "there is still no leader",
+        _ => $"no leader after {Texts.Duration(passed)}",
     };
 
     private void Refuse(DrillRun drill, string why) => list.Replace(drill with { State = DrillState.Refused, Note = why });
 
     private static string Describe(Exception exception, Uri place) => exception switch
     {
-        HttpRequestException { StatusCode: { } status } => $"{place.Authority} answered {(int)status}, which is none of a worker",
+        HttpRequestException { StatusCode: { } status } => $"{place.Authority} returned HTTP {(int)status}, which is not a worker's response",
         HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } => $"{place.Authority} refused the connection",
-        OperationCanceledException => $"{place.Authority} did not answer in time",
-        _ => $"{place.Authority} gave an answer that is none of a worker",
+        OperationCanceledException => $"{place.Authority} timed out",
+        _ => $"{place.Authority} returned an invalid response",
     };
 }

@@ -4,7 +4,7 @@ using AspireElection.Dashboard.Words;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>A drill for people.</summary>
+/// <summary>Formats a drill for display.</summary>
 internal static class DrillWords
 {
     public static string Title(DrillRun drill) => drill switch
@@ -16,18 +16,20 @@ internal static class DrillWords
 
     public static string Result(DrillRun drill) => drill switch
     {
-        { State: DrillState.Asked } => "asking the node…",
-        { State: DrillState.Watched } => "accepted; watching the seat…",
-        { Next: { } next } when next.NodeId == drill.LedBefore => $"{next.NodeId} leads again, in term {Texts.Term(next.Term)}",
-        { Next: { } next } => $"{next.NodeId} leads in term {Texts.Term(next.Term)}",
+        { State: DrillState.Asked } => "sending the request…",
+        { State: DrillState.Watched } => "accepted; waiting for the next leader…",
+        { Next: { } next } when next.NodeId == drill.LedBefore => $"{next.NodeId} became leader again in term {Texts.Term(next.Term)}",
+        { Next: { } next } => $"{next.NodeId} became leader in term {Texts.Term(next.Term)}",
         _ => drill.Note ?? "",
     };
 
-    /// <summary>As it stands in the history, which comes a moment after the next leader was seen.</summary>
-    public static string Leaderless(DrillRun drill, IReadOnlyList<ElectionPicture> pictures) =>
+    /// <summary>
+    /// Formats the leaderless time from the history, whose entry arrives shortly after the new leader.
+    /// </summary>
+    public static string Leaderless(DrillRun drill, IReadOnlyList<ElectionPicture> snapshots) =>
         drill.Next is { } next
-        && pictures.FirstOrDefault(p => p.Election == drill.Election) is { } picture
-        && PlacedTransition.Place(picture.History, picture.Leader, DateTimeOffset.MaxValue).LastOrDefault(t => t.Transition.Term == next.Term) is { } placed
-            ? TransitionWords.Gap(placed) ?? "not known"
+        && snapshots.FirstOrDefault(p => p.Election == drill.Election) is { } snapshot
+        && PlacedTransition.Place(snapshot.History, snapshot.Leader, DateTimeOffset.MaxValue).LastOrDefault(t => t.Transition.Term == next.Term) is { } placed
+            ? TransitionWords.Gap(placed) ?? "unknown"
             : "–";
 }

@@ -4,8 +4,9 @@ using AspireElection.Dashboard.Nodes;
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>
-/// Asks all nodes of an election many times a second whether they lead. An answer says what was so at some moment between question and answer, and
-/// who says yes twice in a term led in between: so only what is certain counts.
+/// Polls every node of an election to record when each one was the leader. Only certain intervals count: a response
+/// describes some instant between request and response, and a node that reports leadership twice in one term was the
+/// leader throughout the time in between.
 /// </summary>
 internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places, NodeClient nodes, TimeProvider clock)
 {
@@ -15,13 +16,16 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places,
     private readonly Dictionary<(string Instance, long Term), Reign> _reigns = [];
     private readonly TaskCompletionSource _saw = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Ends when somebody was seen to lead: without that there is no moment from which a gap counts.</summary>
+    /// <summary>Completes when a leader is first observed. A gap can be measured only after that.</summary>
     public Task Saw => _saw.Task;
 
-    /// <summary>Until it is cancelled; it never fails.</summary>
+    /// <summary>Polls until cancellation. Failed requests are ignored.</summary>
     public Task RunAsync(CancellationToken stopping) => Task.WhenAll(places.Select(p => AskAsync(p, stopping)));
 
-    /// <summary>From the last moment at which somebody was seen to lead in a term up to this one, to the first one of a later term. Null where there is none.</summary>
+    /// <summary>
+    /// Returns the time from the last observation of a leader in <paramref name="term"/> or earlier to the first
+    /// observation of a leader in a later term, or null if either is missing.
+    /// </summary>
     public TimeSpan? GapAfter(long term)
     {
         lock (_gate)
@@ -33,7 +37,7 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places,
         }
     }
 
-    /// <summary>Whether two led at one moment.</summary>
+    /// <summary>Whether two nodes were certainly the leader at the same time.</summary>
     public bool SawTwo
     {
         get
@@ -60,7 +64,7 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places,
             }
             catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
             {
-                // It is gone, stands still or starts again.
+                // The node is down, frozen or restarting.
                 await Task.WhenAny(Task.Delay(Period, clock, stopping));
             }
         }

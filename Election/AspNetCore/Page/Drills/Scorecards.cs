@@ -5,30 +5,32 @@ using AspireElection.Dashboard.Words;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>Tests the failover of an election: has its leaders suffer all faults, one after the other, and keeps what came of that.</summary>
+/// <summary>Runs every fault against the leader of an election in sequence and keeps the results.</summary>
 internal sealed class Scorecards(
     PageSettings settings, Watches watches, DrillList list, DrillRunner runner, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
 {
-    /// <summary>Where the last one is found.</summary>
+    /// <summary>The relative URL of the latest scorecard.</summary>
     public const string Path = "scorecard.md";
 
-    /// <summary>A leader that follows a fault leads for so many leases before the next one.</summary>
+    /// <summary>How many lease durations a leader must hold the lease before the next fault is injected.</summary>
     private const int Rest = 2;
 
-    /// <summary>How long the leader may take to say that it leads, on a busy machine.</summary>
+    /// <summary>How long to wait for the leader's first response, allowing for a busy machine.</summary>
     private static readonly TimeSpan FirstSight = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, Scorecard> _cards = new(StringComparer.Ordinal);
 
-    /// <summary>Whether it can be asked for: somebody must be able to order the nodes.</summary>
+    /// <summary>
+    /// Whether a scorecard can be requested. An embedded page cannot, because it controls only its own node.
+    /// </summary>
     public bool IsOffered => settings.OwnNode is null;
 
-    /// <summary>Of one election; null before the first test.</summary>
+    /// <summary>Returns the latest scorecard of an election, or null before the first run.</summary>
     public Scorecard? Of(string election) => _cards.GetValueOrDefault(election);
 
-    /// <summary>Begins, and returns at once. False while one is under way.</summary>
+    /// <summary>Starts a run in the background. Returns false if one is already in progress.</summary>
     public bool TryStart(string election)
     {
         var begun = new Scorecard(clock.GetUtcNow(), [], IsOver: false);
@@ -38,18 +40,22 @@ internal sealed class Scorecards(
         return true;
     }
 
-    /// <summary>As Markdown, to be pasted where colleagues read it.</summary>
+    /// <summary>Formats the latest scorecard of an election as Markdown.</summary>
     public string Markdown(string election)
     {
         var card = _cards[election];
-        var picture = watches.Of(election);
+        var snapshot = watches.Of(election);
         var rows = card.Rows.Select(r => $"| {r.Fault} | {r.Gap} | {r.Two} | {Incidents.Markdown.Escape(r.Outcome)} |\n");
+        var name = Incidents.Markdown.Escape(election);
+        var store = Incidents.Markdown.Escape(snapshot.Store);
+        var nodeCount = Texts.Count(snapshot.Members.Count, "node", "nodes");
+        var leaseDuration = Texts.Duration(snapshot.LeaseLength);
         return $"""
-            **{Incidents.Markdown.Escape(election)}**: failover on {Incidents.Markdown.Escape(picture.Store)}, {Texts.Iso(card.At)}, {Texts.Count(picture.Members.Count, "node", "nodes")}, lease {Texts.Duration(picture.LeaseLength)}
+            **{name}**: failover tests on {store}, {Texts.Iso(card.At)}, {nodeCount}, lease duration {leaseDuration}
 
-            | fault of the leader | nobody led for | two led at once | then |
+            | Fault | Leaderless time | Two leaders | Result |
             |---|---:|---|---|
-            {string.Concat(rows)}{(card.IsOver ? "" : "\nThe test goes on.\n")}
+            {string.Concat(rows)}{(card.IsOver ? "" : "\nThe tests are still running.\n")}
             """;
     }
 
@@ -57,7 +63,8 @@ internal sealed class Scorecards(
     {
         try
         {
-            // Also of those who have suffered and are off the list: they may lead next.
+            // Addresses accumulate across faults: a faulted node may drop off the member list and still become the
+            // leader.
             var places = new HashSet<Uri>();
             foreach (var kind in DrillKind.All)
             {
@@ -69,7 +76,7 @@ internal sealed class Scorecards(
         }
         catch (OperationCanceledException)
         {
-            card = card with { Rows = [.. card.Rows, new("the rest", "–", "–", "given up: the election did not come to rest")] };
+            card = card with { Rows = [.. card.Rows, new("Remaining tests", "–", "–", "skipped: the election did not stabilize")] };
         }
         finally
         {
@@ -78,15 +85,15 @@ internal sealed class Scorecards(
         }
     }
 
-    /// <summary>Until somebody has led for a while, and somebody else is there to follow.</summary>
+    /// <summary>Waits until the election has a stable leader and another candidate that can take over.</summary>
     private async Task SettleAsync(string election)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
         limit.CancelAfter(Patience);
         while (true)
         {
-            var (picture, now) = (watches.Of(election), clock.GetUtcNow());
-            if (picture is { Trouble: null, Leader: { } leader } && now - leader.Since > picture.LeaseLength * Rest && picture.HasOthers(leader, now) && picture.SilentSince(leader) is null)
+            var (snapshot, now) = (watches.Of(election), clock.GetUtcNow());
+            if (snapshot is { Trouble: null, Leader: { } leader } && now - leader.Since > snapshot.LeaseLength * Rest && snapshot.HasOthers(leader, now) && snapshot.SilentSince(leader) is null)
                 return;
             watches.Viewers.Look();
             await Task.Delay(TimeSpan.FromMilliseconds(200), clock, limit.Token);
@@ -95,29 +102,29 @@ internal sealed class Scorecards(
 
     private async Task<ScoreRow> SufferAsync(string election, DrillKind kind, HashSet<Uri> places)
     {
-        var picture = watches.Of(election);
-        // Longer than the lease: else its leader may keep the seat.
-        var seconds = DrillKind.Seconds.FirstOrDefault(s => s > picture.LeaseLength.TotalSeconds * 1.5, DrillKind.Seconds[^1]);
-        places.UnionWith(picture.Members.Select(m => NodeClient.Place(m.Address)).OfType<Uri>());
+        var snapshot = watches.Of(election);
+        // The fault must outlast the lease, or the leader might keep it.
+        var seconds = DrillKind.Seconds.FirstOrDefault(s => s > snapshot.LeaseLength.TotalSeconds * 1.5, DrillKind.Seconds[^1]);
+        places.UnionWith(snapshot.Members.Select(m => NodeClient.Place(m.Address)).OfType<Uri>());
         var recorder = new LeaderRecorder(election, [.. places], nodes, clock);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
         var recording = recorder.RunAsync(stop.Token);
         try
         {
             await Task.WhenAny(recorder.Saw, Task.Delay(FirstSight, clock, lifetime.ApplicationStopping));
-            // The seat may have moved meanwhile.
+            // The leader may have changed during the wait.
             await SettleAsync(election);
             var ordered = await runner.RunAsync(new DrillOrder(election, kind, null, kind.Lasts ? TimeSpan.FromSeconds(seconds) : null, SentForms.NewNumber()));
             DrillRun? drill;
             while ((drill = list.All.FirstOrDefault(d => d.Number == ordered?.Number)) is { State: DrillState.Asked or DrillState.Watched })
                 await ChangeSignal.WaitAsync(watches.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
-            // Who was cut off may come back, and believe that it leads.
-            await Task.Delay(kind.Lasts ? TimeSpan.FromSeconds(seconds) : picture.LeaseLength, clock, lifetime.ApplicationStopping);
+            // Keep recording, because the faulted node may recover and still act as the leader.
+            await Task.Delay(kind.Lasts ? TimeSpan.FromSeconds(seconds) : snapshot.LeaseLength, clock, lifetime.ApplicationStopping);
             return new(
                 drill is null ? kind.Title : DrillWords.Title(drill),
                 ordered is not null && recorder.GapAfter(ordered.TermBefore) is { } gap ? Texts.Milliseconds(gap.TotalMilliseconds) : "–",
                 recorder.SawTwo ? "**yes**" : "never",
-                drill is null ? "too many drills were under way" : DrillWords.Result(drill));
+                drill is null ? "too many failover tests were running" : DrillWords.Result(drill));
         }
         finally
         {
@@ -127,8 +134,8 @@ internal sealed class Scorecards(
     }
 }
 
-/// <summary>What came of the faults so far.</summary>
+/// <summary>The results of a run of all faults, which may still be in progress.</summary>
 internal sealed record Scorecard(DateTimeOffset At, IReadOnlyList<ScoreRow> Rows, bool IsOver);
 
-/// <summary>A fault, for how long nobody led after it, whether two did, and how it went on.</summary>
+/// <summary>The result of one fault: the leaderless time, whether two leaders overlapped, and the outcome.</summary>
 internal sealed record ScoreRow(string Fault, string Gap, string Two, string Outcome);

@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>
-/// Which forms were sent already. A double click sends one twice, and the second would be a drill on whoever leads by then:
-/// a resign of the old leader and of the new one.
+/// Detects duplicate form submissions by a nonce. Without it, a double click would run a second drill on the new
+/// leader, for example making both the old and the new leader resign.
 /// </summary>
 internal sealed class SentForms
 {
@@ -14,13 +14,13 @@ internal sealed class SentForms
     private readonly Lock _gate = new();
     private readonly Queue<string> _numbers = new();
 
-    /// <summary>For a form that is being shown.</summary>
+    /// <summary>Creates the nonce for a form that is being rendered.</summary>
     public static string NewNumber() => RandomNumberGenerator.GetHexString(Length, lowercase: true);
 
-    /// <summary>Whether it could have been given to a form.</summary>
+    /// <summary>Whether the text has the format of a nonce.</summary>
     public static bool IsNumber(string? text) => text is { Length: Length } && text.All(char.IsAsciiHexDigitLower);
 
-    /// <summary>False where the form with this number was sent before.</summary>
+    /// <summary>Marks a nonce as used. Returns false if it was already used.</summary>
     public bool TryTake(string number)
     {
         lock (_gate)

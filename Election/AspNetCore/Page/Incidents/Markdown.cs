@@ -4,12 +4,12 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard.Incidents;
 
-/// <summary>Names within Markdown: they come from the store, where others write.</summary>
+/// <summary>Escapes names for use in Markdown. Names come from the store and are untrusted.</summary>
 internal static partial class Markdown
 {
     /// <summary>
-    /// The text shows as it is, in one line: nothing in it becomes a heading, link, mention or tag, and nothing that has no
-    /// shape of its own (line ends, directions of writing) is left.
+    /// Escapes text so that it renders literally on one line and cannot become a heading, link, mention or tag.
+    /// Invisible characters, such as line breaks and bidirectional controls, are replaced with spaces.
     /// </summary>
     public static string Escape(string text)
     {
@@ -20,7 +20,10 @@ internal static partial class Markdown
     private static bool HasShape(Rune rune) => Rune.GetUnicodeCategory(rune)
         is not (UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
 
-    /// <summary>Between more backticks than it has in a row itself; a blank parts them from its own.</summary>
+    /// <summary>
+    /// Wraps the text in a code span whose delimiter is longer than any run of backticks in the text. Spaces separate
+    /// the delimiter from a leading or trailing backtick.
+    /// </summary>
     private static string AsCode(string line)
     {
         var fence = new string('`', 1 + Backticks().Matches(line).Select(m => m.Length).DefaultIfEmpty().Max());
@@ -29,13 +32,16 @@ internal static partial class Markdown
     }
 
     /// <summary>
-    /// What sites for code and chat turn into links and mentions after the Markdown was read, so that no backslash keeps them from it. They
-    /// leave code alone.
+    /// Matches text that code hosting and chat sites turn into links and mentions after parsing the Markdown. A
+    /// backslash does not prevent that, but a code span does.
     /// </summary>
     [GeneratedRegex(@"[@#/!$&~%`]|www\.|\bGH-[0-9]", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Live();
 
-    /// <summary>Hyphen, point and comma mean something at the beginning of a line alone, where no name stands.</summary>
+    /// <summary>
+    /// Matches the punctuation to escape. Hyphens, periods and commas are left out because they have no meaning in the
+    /// middle of a line, and a name never starts a line.
+    /// </summary>
     [GeneratedRegex(@"[\x21-\x2b\x3a-\x40\x5b-\x60\x7b-\x7e]")]
     private static partial Regex Marks();
 

@@ -11,8 +11,8 @@ using Microsoft.AspNetCore.Components.Web;
 namespace AspireElection.Dashboard.Live;
 
 /// <summary>
-/// Renders what changes on the page, with one range of the timeline: once for all who look, at once after a change, and each second for the ages. While
-/// nobody looks it renders nothing.
+/// Renders the live part of the page for one timeline range, once for all subscribers. It renders immediately after a
+/// change and otherwise every second, and is idle while there are no subscribers.
 /// </summary>
 internal sealed class LiveBoard(
     TimelineRange range, Watches watches, TimeProvider clock, IServiceProvider services, ILoggerFactory loggers, ILogger<LiveBoard> logger) : BackgroundService
@@ -26,8 +26,8 @@ internal sealed class LiveBoard(
     private int _looking;
 
     /// <summary>
-    /// The newest rendering, then of each later one what has changed; who is slow and misses some is given the newest as a whole. Each is a
-    /// server-sent event, encoded once for all. The caller leaves by disposing.
+    /// Streams encoded server-sent events: first a full rendering, then patches. A slow subscriber that misses a
+    /// rendering receives a full one again. Disposing the enumerator unsubscribes.
     /// </summary>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> LookAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -35,7 +35,7 @@ internal sealed class LiveBoard(
         Interlocked.Increment(ref _looking);
         try
         {
-            // A rendering of the time before somebody looked is old.
+            // A rendering from before this subscription may be stale, so wait for the next one.
             var seen = Volatile.Read(ref _newest);
             var next = _rendered.Next;
             var sent = long.MinValue;
@@ -57,7 +57,7 @@ internal sealed class LiveBoard(
         }
     }
 
-    /// <summary>How many look.</summary>
+    /// <summary>The number of subscribers.</summary>
     public int Looking => Volatile.Read(ref _looking);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -68,7 +68,7 @@ internal sealed class LiveBoard(
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
-            // The host stops, perhaps before it was up: no failure.
+            // The host is stopping, possibly before it finished starting. This is not an error.
         }
     }
 
@@ -92,8 +92,8 @@ internal sealed class LiveBoard(
             }
             catch (Exception exception)
             {
-                // The page says by itself that nothing comes any more; the next rendering may succeed.
-                DashboardLog.RenderingFailed(logger, exception);
+                // The next rendering may succeed. If none does, the script reports that updates have stopped.
+                PageLog.RenderingFailed(logger, exception);
             }
 
             await Task.Delay(Burst, clock, stoppingToken);
@@ -103,11 +103,11 @@ internal sealed class LiveBoard(
 
     private async Task<string> RenderAsync()
     {
-        var pictures = watches.Pictures;
+        var snapshots = watches.Snapshots;
         var parameters = ParameterView.FromDictionary(new Dictionary<string, object?>
         {
-            [nameof(Board.Pictures)] = pictures,
-            [nameof(Board.Verdict)] = Verdict.Of(pictures, clock),
+            [nameof(Board.Snapshots)] = snapshots,
+            [nameof(Board.Status)] = Verdict.Of(snapshots, clock),
             [nameof(Board.View)] = new PageView(range),
             [nameof(Board.Now)] = clock.GetUtcNow(),
             [nameof(Board.IsLive)] = true,
@@ -139,7 +139,9 @@ internal sealed class LiveBoard(
 
         private string[] Parts { get; }
 
-        /// <summary>Its id is the time of this server, from which the script counts what grows each second.</summary>
+        /// <summary>
+        /// Encodes a server-sent event. Its ID is the server time, which the script uses for its counters.
+        /// </summary>
         private static byte[] Encode(string kind, string text, DateTimeOffset at)
         {
             var data = string.Join('\n', text.Split('\n').Select(l => $"data: {l}"));

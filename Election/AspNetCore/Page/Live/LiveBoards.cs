@@ -2,7 +2,7 @@ using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Dashboard.Live;
 
-/// <summary>One live board for each range of the timeline; those at which nobody looks cost nothing.</summary>
+/// <summary>Holds one live board per timeline range. A board without subscribers is idle.</summary>
 internal sealed class LiveBoards(IServiceProvider services)
 {
     private readonly Dictionary<TimelineRange, LiveBoard> _boards =
@@ -10,9 +10,8 @@ internal sealed class LiveBoards(IServiceProvider services)
 
     public LiveBoard this[TimelineRange range] => _boards[range];
 
-    /// <summary>How many look, at whichever.</summary>
+    /// <summary>The total number of subscribers of all boards.</summary>
     public int Looking => _boards.Values.Sum(b => b.Looking);
 
-    /// <summary>All of them.</summary>
     public IEnumerable<LiveBoard> All => _boards.Values;
 }

@@ -8,21 +8,25 @@ internal static class LiveUpdates
 {
     private const int MostPages = 200;
 
-    /// <summary>As much as the server keeps for a slow reader: a whole page for each would be much memory.</summary>
+    /// <summary>The size of each write, in bytes. It limits how much the server buffers for a slow client.</summary>
     private const int Part = 32 * 1024;
 
     /// <summary>
-    /// Whoever does not take a part in so long never reads, and keeps the place of another. The page itself says after this time that nothing comes.
+    /// A client that does not accept a chunk within this time is disconnected to free its slot. The script reports a
+    /// lost connection after the same time.
     /// </summary>
     private static readonly TimeSpan Lag = TimeSpan.FromSeconds(5);
 
     public static void MapLiveUpdates(this RouteGroupBuilder group, ElectionPage page) =>
         group.MapGet("/live", PageEndpoints.Answer(http => OpenAsync(http, page.Get<LiveBoards>(), page.Get<IHostApplicationLifetime>())));
 
-    /// <summary>The system would take megabytes for somebody who does not read, and it would be noticed minutes later.</summary>
+    /// <summary>
+    /// Shrinks the socket send buffer. By default, the operating system buffers megabytes for a client that does not
+    /// read, so a stalled client would go undetected for minutes.
+    /// </summary>
     public static void KeepLittleForSlowReaders(SocketTransportOptions options) => options.CreateBoundListenSocket = endpoint =>
     {
-        // The sockets that it accepts inherit it.
+        // Accepted sockets inherit the buffer size of the listening socket.
         var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
         socket.SendBufferSize = 2 * Part;
         return socket;
@@ -31,12 +35,12 @@ internal static class LiveUpdates
     private static async Task<IResult> OpenAsync(HttpContext http, LiveBoards boards, IHostApplicationLifetime lifetime)
     {
         if (TimelineRange.Named(http.Request.Query["range"]) is not { } range)
-            return Results.Text($"range: one of {string.Join(", ", TimelineRange.All.Select(r => r.Name))}", statusCode: StatusCodes.Status400BadRequest);
+            return Results.Text($"The 'range' parameter must be one of: {string.Join(", ", TimelineRange.All.Select(r => r.Name))}", statusCode: StatusCodes.Status400BadRequest);
         if (boards.Looking >= MostPages)
-            return Results.Text($"{MostPages} pages are open already; close one.", statusCode: StatusCodes.Status503ServiceUnavailable);
+            return Results.Text($"The limit of {MostPages} open pages has been reached. Close another page.", statusCode: StatusCodes.Status503ServiceUnavailable);
         http.Response.ContentType = "text/event-stream";
         http.Response.Headers.CacheControl = "no-store";
-        // An open page must not hold up the stop of the application.
+        // An open page must not delay the shutdown of the application.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, http.RequestAborted);
         try
         {
@@ -46,7 +50,7 @@ internal static class LiveUpdates
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // The page was closed, or the application stops.
+            // The page was closed or the application is stopping.
         }
         catch (OperationCanceledException)
         {

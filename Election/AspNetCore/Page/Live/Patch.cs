@@ -4,18 +4,18 @@ using System.Text.Json;
 namespace AspireElection.Dashboard.Live;
 
 /// <summary>
-/// What has changed from one rendering to the next: parts that were replaced, as JSON for the page's script. At rest that is a few numbers, where
-/// a rendering has thousands of parts.
+/// Computes the difference between two renderings as JSON for the page's script. A rendering has thousands of parts,
+/// but the patch of an idle election contains only a few numbers.
 /// </summary>
 internal static class Patch
 {
-    /// <summary>It is read by a script as JSON, and never as part of a page.</summary>
+    /// <summary>Relaxed escaping is safe because the output is parsed as JSON and never embedded in HTML.</summary>
     private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>So many parts are looked through for one that goes on as before.</summary>
+    /// <summary>How many parts ahead to search for the next match.</summary>
     private const int Reach = 400;
 
-    /// <summary>A rendering cut before each tag; the script cuts it likewise.</summary>
+    /// <summary>Splits a rendering before each tag. page.js must split it the same way.</summary>
     public static string[] PartsOf(string html)
     {
         var parts = new List<string>();
@@ -30,8 +30,9 @@ internal static class Patch
     }
 
     /// <summary>
-    /// Each change is <c>[part, [new parts], how many old ones]</c>, or <c>[part, "new text", kept at the beginning, kept at the end]</c> within one;
-    /// by the numbers of the old parts, rising.
+    /// Returns the changes in ascending order of their index in <paramref name="old"/>. A change is either <c>[index,
+    /// [new parts], removed count]</c> or, within one part, <c>[index, "new text", kept prefix length, kept suffix
+    /// length]</c>.
     /// </summary>
     public static string Between(string[] old, string[] next)
     {
@@ -65,12 +66,15 @@ internal static class Patch
         return JsonSerializer.Serialize(changes, Plain);
     }
 
-    /// <summary>The nearest parts from which on both go on alike: two in a row, because single ones are alike by chance.</summary>
+    /// <summary>
+    /// Finds the nearest indices at which both sequences match again. Two consecutive parts must match, because single
+    /// parts often match by chance.
+    /// </summary>
     private static (int Old, int Next) NextCommon(string[] old, int i, string[] next, int j)
     {
         for (var sum = 1; sum <= 2 * Reach; sum++)
         {
-            // Parts that changed in place first: most do.
+            // Equal offsets are tried first, because most parts change in place.
             for (var apart = sum % 2; apart <= sum; apart += 2)
             {
                 foreach (var gone in (int[])[(sum + apart) / 2, (sum - apart) / 2])
@@ -95,7 +99,7 @@ internal static class Patch
             start++;
         while (end < most - start && old[^(end + 1)] == next[^(end + 1)])
             end++;
-        // Half a character is no text.
+        // Do not split a surrogate pair.
         if (start > 0 && char.IsHighSurrogate(next[start - 1]))
             start--;
         if (end > 0 && char.IsLowSurrogate(next[^end]))

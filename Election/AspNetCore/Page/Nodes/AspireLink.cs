@@ -1,19 +1,19 @@
 namespace AspireElection.Dashboard.Nodes;
 
 /// <summary>
-/// Where the Aspire dashboard shows the traces and logs of a node, by the addresses of its 13.x: a page, then
-/// <c>resource</c>, then the resource's name and, of one replica, its instance.
+/// Builds links to traces and logs in the Aspire dashboard, using the routes of Aspire 13:
+/// <c>/{page}/resource/{name}</c>, where the name of a replica includes its instance.
 /// </summary>
-/// <param name="dashboard">The Aspire dashboard's address, without the login token; null: there are no links.</param>
+/// <param name="dashboard">The address of the Aspire dashboard without the login token, or null for no links.</param>
 internal sealed class AspireLink(Uri? dashboard)
 {
-    /// <summary>As the AppHost calls the workers.</summary>
+    /// <summary>The resource name of the workers in the AppHost.</summary>
     private const string Workers = "worker";
 
-    /// <summary>The traces of one node; null where it is none of Aspire's.</summary>
+    /// <summary>Returns the link to a node's traces, or null if the node is not an Aspire replica.</summary>
     public string? Traces(string node) => Of("traces", ResourceOf(node));
 
-    /// <summary>The logs of one node; null where it is none of Aspire's.</summary>
+    /// <summary>Returns the link to a node's logs, or null if the node is not an Aspire replica.</summary>
     public string? Logs(string node) => Of("structuredlogs", ResourceOf(node));
 
     /// <summary>The traces of all workers.</summary>
@@ -25,6 +25,6 @@ internal sealed class AspireLink(Uri? dashboard)
     private string? Of(string page, string? resource) =>
         dashboard is null || resource is null ? null : new Uri(dashboard, $"/{page}/resource/{Uri.EscapeDataString(resource)}").AbsoluteUri;
 
-    /// <summary>A replica is called as its resource; a node that was started by hand as its host.</summary>
+    /// <summary>A replica's node ID is its resource name. A manually started node is named after its host.</summary>
     private static string? ResourceOf(string node) => node.StartsWith($"{Workers}-", StringComparison.Ordinal) ? node : null;
 }

@@ -3,8 +3,8 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Nodes;
 
 /// <summary>
-/// Asks leaders whether they are there, twice a second while somebody looks. The store tells of a leader that died only when its lease has run
-/// out, and never when it died.
+/// Probes the leaders twice per second while the page has viewers. The store reveals a dead leader only when its lease
+/// expires, and never the time of its death.
 /// </summary>
 internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
@@ -13,7 +13,7 @@ internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeC
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // Nodes of an application of its own have no address at which they would answer.
+        // The nodes of an application that embeds the page do not serve the worker endpoints.
         if (settings.OwnNode is not null)
             return;
         try
@@ -21,14 +21,14 @@ internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeC
             while (true)
             {
                 await watches.Viewers.UntilLookedAtAsync(stoppingToken);
-                var places = watches.Pictures.Where(p => NodeClient.Place(p.Leader?.Address, settings) is not null).Take(Most)
+                var places = watches.Snapshots.Where(p => NodeClient.Place(p.Leader?.Address, settings) is not null).Take(Most)
                     .GroupBy(p => NodeClient.Place(p.Leader!.Address, settings)!);
                 await Task.WhenAll(places.Select(p => AskAsync(p.Key, [.. p], stoppingToken)).Append(Task.Delay(Period, clock, stoppingToken)));
             }
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
-            // The host stops: no failure.
+            // The host is stopping. This is not an error.
         }
     }
 
@@ -36,7 +36,7 @@ internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeC
     {
         var sentAt = clock.GetUtcNow();
         var answer = await nodes.CallAsync(place, stoppingToken);
-        foreach (var picture in led)
-            watches.Called(picture.Election, picture.Leader!.Term, sentAt, answer);
+        foreach (var snapshot in led)
+            watches.Called(snapshot.Election, snapshot.Leader!.Term, sentAt, answer);
     }
 }

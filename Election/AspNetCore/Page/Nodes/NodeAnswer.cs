@@ -2,43 +2,46 @@ using System.Text.Json;
 
 namespace AspireElection.Dashboard.Nodes;
 
-/// <summary>What a worker says of itself in one election, as far as the store does not tell it.</summary>
-/// <param name="Election">The election's name.</param>
-/// <param name="NodeId">Who answers.</param>
-/// <param name="InstanceId">Which life of it, as in its <see cref="CandidateId"/>.</param>
-/// <param name="Version">Its program's version; null when it does not say.</param>
-/// <param name="RoundTripMs">How long its last heartbeat took at the store, in milliseconds; null when unknown.</param>
-/// <param name="LedTerm">The term in which it leads; null where it does not.</param>
+/// <summary>The details that a worker reports about itself in one election, which the store does not have.</summary>
+/// <param name="Election">The name of the election.</param>
+/// <param name="NodeId">The ID of the responding node.</param>
+/// <param name="InstanceId">The process instance of the node, as in its <see cref="CandidateId"/>.</param>
+/// <param name="Version">The application version, or null if it is not reported.</param>
+/// <param name="RoundTripMs">The round-trip time of the last heartbeat in milliseconds, or null if unknown.</param>
+/// <param name="LedTerm">The term in which the node is the leader, or null if it is not the leader.</param>
 internal sealed record NodeAnswer(string Election, string NodeId, string InstanceId, string? Version, double? RoundTripMs, long? LedTerm)
 {
     private const int MostElections = 1000;
     private const int LongestVersion = 40;
 
-    /// <summary>Whether it is this very node that answered, not one that has its port now.</summary>
+    /// <summary>
+    /// Whether the details are from the expected candidate and not from a process that reused its port.
+    /// </summary>
     public bool IsOf(string election, CandidateId id) =>
         Election == election && NodeId == id.NodeId && InstanceId == id.InstanceId;
 
-    /// <exception cref="JsonException">It is no array of elections.</exception>
+    /// <summary>Parses the response of a worker's <c>/election</c> endpoint.</summary>
+    /// <exception cref="JsonException">The response is not an array of elections.</exception>
     public static IReadOnlyList<NodeAnswer> Read(byte[] json)
     {
         using var document = JsonDocument.Parse(json);
         if (document.RootElement.ValueKind != JsonValueKind.Array)
-            throw new JsonException("no array of elections");
+            throw new JsonException("The response is not an array of elections.");
         try
         {
             return [.. document.RootElement.EnumerateArray().Take(MostElections).Select(From)];
         }
         catch (InvalidOperationException exception)
         {
-            // Half a character: text of JSON that is no text.
-            throw new JsonException("no text", exception);
+            // GetString throws this exception for an unpaired surrogate.
+            throw new JsonException("The response contains an invalid string.", exception);
         }
     }
 
     private static NodeAnswer From(JsonElement entry)
     {
         if (entry.ValueKind != JsonValueKind.Object)
-            throw new JsonException("no election");
+            throw new JsonException("An element of the response is not an object.");
         return new(Text("election") ?? "", Text("nodeId") ?? "", Text("instanceId") ?? "", Shorten(Text("version")), Milliseconds(), Led());
 
         string? Text(string name) =>

@@ -5,41 +5,41 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Nodes;
 
 /// <summary>
-/// What the nodes say of themselves beyond what the store tells: version and round trip. Each is asked at its own address
-/// every few seconds, and only while somebody looks.
+/// Polls each node for the details that the store does not have: its version and store latency. Polling runs every few
+/// seconds, and only while the page has viewers.
 /// </summary>
 internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
-    /// <summary>How many members of an election are asked, besides its leader.</summary>
+    /// <summary>How many members of an election are queried in addition to its leader.</summary>
     public const int MostOfElection = 16;
 
     private const int MostPlaces = 64;
     private const int AtOnce = 8;
 
     private static readonly string NotAsked =
-        $"It is not asked: only leaders and the first {MostOfElection} members of an election are, {MostPlaces} in all";
+        $"Not queried: the page queries only the leader and the first {MostOfElection} members of each election, up to {MostPlaces} nodes";
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(3);
 
-    /// <summary>The page is rendered each second for who follows it, and once for who does not.</summary>
+    /// <summary>Expires quickly, because a live page renews it with every rendering, once per second.</summary>
     private readonly Viewers _viewers = new(clock, TimeSpan.FromSeconds(5));
     private Round _round = new(new Dictionary<Uri, Heard>(), new HashSet<Uri>());
 
-    /// <summary>What is known of a member; that somebody wants to know makes the nodes be asked.</summary>
+    /// <summary>Returns the latest details of a member. Calling this method also starts or prolongs polling.</summary>
     public NodeView Of(Member member)
     {
-        // Nodes of an application of its own have no address at which they would say more.
+        // The nodes of an application that embeds the page do not serve the worker endpoints.
         if (settings.OwnNode is not null)
             return new(null, null);
         _viewers.Look();
         if (NodeClient.Place(member.Address, settings) is not { } place)
-            return new(null, member.Address is null ? "This node has no address" : $"It is not asked: {PageSettings.WorkerHosts} does not allow its host");
+            return new(null, member.Address is null ? "This node has no address" : $"Not queried: {PageSettings.WorkerHosts} does not allow this host");
         var round = Volatile.Read(ref _round);
         if (!round.Heard.TryGetValue(place, out var heard))
-            return new(null, round.LeftOut.Contains(place) ? NotAsked : "It has not been asked yet");
+            return new(null, round.LeftOut.Contains(place) ? NotAsked : "Not queried yet");
         return heard.Answers?.FirstOrDefault(a => a.IsOf(member.Election, member.Id)) is { } answer
             ? new(answer, null)
-            : new(null, heard.Trouble ?? $"At {place.Authority} answers another node");
+            : new(null, heard.Trouble ?? $"A different node responded at {place.Authority}");
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -55,23 +55,23 @@ internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeCl
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
-            // The host stops: no failure.
+            // The host is stopping. This is not an error.
         }
     }
 
     private async Task AskAllAsync(CancellationToken stoppingToken)
     {
-        // A worker answers for all its elections at once.
-        var pictures = watches.Pictures;
-        var leaders = pictures.SelectMany(p => p.Members.Where(p.IsLedBy));
-        var places = Places(leaders.Concat(pictures.SelectMany(p => p.Members.Take(MostOfElection)))).Take(MostPlaces).ToList();
+        // One request per address is enough, because a worker's response covers all of its elections.
+        var snapshots = watches.Snapshots;
+        var leaders = snapshots.SelectMany(p => p.Members.Where(p.IsLedBy));
+        var places = Places(leaders.Concat(snapshots.SelectMany(p => p.Members.Take(MostOfElection)))).Take(MostPlaces).ToList();
         var heard = new ConcurrentDictionary<Uri, Heard>();
         await Parallel.ForEachAsync(
             places,
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = stoppingToken },
             async (place, limit) => heard[place] = await AskAsync(place, limit));
-        // Those that are no members any more are forgotten with it.
-        Volatile.Write(ref _round, new Round(heard, Places(pictures.SelectMany(p => p.Members)).Except(places).ToHashSet()));
+        // Replacing the whole round also drops the results of former members.
+        Volatile.Write(ref _round, new Round(heard, Places(snapshots.SelectMany(p => p.Members)).Except(places).ToHashSet()));
     }
 
     private IEnumerable<Uri> Places(IEnumerable<Member> members) => members.Select(m => NodeClient.Place(m.Address, settings)).OfType<Uri>().Distinct();
@@ -85,7 +85,7 @@ internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeCl
         catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return new(null, exception is OperationCanceledException ? "It did not answer within a second" : "It was not reached");
+            return new(null, exception is OperationCanceledException ? "The node did not respond within 1 s" : "The node could not be queried");
         }
     }
 
@@ -94,5 +94,5 @@ internal sealed class NodeAnswers(PageSettings settings, Watches watches, NodeCl
     private sealed record Heard(IReadOnlyList<NodeAnswer>? Answers, string? Trouble);
 }
 
-/// <summary>What is known of a node, or why nothing is.</summary>
+/// <summary>The details of a node, or the reason why they are unavailable.</summary>
 internal sealed record NodeView(NodeAnswer? Answer, string? Trouble);

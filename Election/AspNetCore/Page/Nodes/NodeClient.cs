@@ -7,18 +7,18 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Nodes;
 
 /// <summary>
-/// What the dashboard asks a worker, at the address that the store names. Whoever may write into the store writes
-/// addresses, so one is believed only where it is this machine's own or was allowed, no redirect and no proxy leads elsewhere,
-/// and time and size of an answer are bounded.
+/// Calls workers at the addresses found in the store. Anyone with write access to the store controls those addresses,
+/// so only loopback and explicitly allowed hosts are called, redirects and proxies are disabled, and responses are
+/// limited in time and size.
 /// </summary>
 internal sealed class NodeClient : IDisposable
 {
     private const int LongestAnswer = 256 * 1024;
 
-    /// <summary>For what is asked again and again; the next answer is as good.</summary>
+    /// <summary>The timeout for polling. It can be short, because the next poll follows soon.</summary>
     public static readonly TimeSpan Short = TimeSpan.FromSeconds(1);
 
-    /// <summary>For a drill, which somebody waits for.</summary>
+    /// <summary>The timeout for the requests of a drill.</summary>
     public static readonly TimeSpan Long = TimeSpan.FromSeconds(3);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler
@@ -30,7 +30,7 @@ internal sealed class NodeClient : IDisposable
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
         MaxConnectionsPerServer = 4,
         MaxResponseHeadersLength = 16,
-        // No trace of each question: they would bury those of the elections.
+        // Tracing is disabled because the polling requests would drown out the traces of the elections.
         ActivityHeadersPropagator = null,
     })
     {
@@ -39,18 +39,22 @@ internal sealed class NodeClient : IDisposable
     };
 
     /// <summary>
-    /// Where a node may be told to run a drill; null where it is not to be. Only on this machine: orders go in the clear.
+    /// Returns the base URL for sending drills to a node, or null if that is not allowed. Only loopback is allowed,
+    /// because the requests are not encrypted.
     /// </summary>
     public static Uri? Place(string? address) => Root(address) is { } root && HostList.IsLoopback(root.Host) ? root : null;
 
     /// <summary>
-    /// Where a node may be asked; null where it is not to be. A page that others can reach would look at this machine for them: it
-    /// asks nobody but whom its settings name.
+    /// Returns the base URL for querying a node, or null if that is not allowed. A public page queries only the
+    /// configured hosts, because it would otherwise probe this machine's ports on behalf of remote users.
     /// </summary>
     public static Uri? Place(string? address, PageSettings settings) =>
         Root(address) is { } root && (settings.Asked.Has(root.Host) || (!settings.IsPublic && HostList.IsLoopback(root.Host))) ? root : null;
 
-    /// <summary>Whether somebody is there, and leads. Any answer is one, also that of an older program.</summary>
+    /// <summary>
+    /// Checks whether a node responds and is the leader. Any HTTP response counts as alive, so older workers are
+    /// supported.
+    /// </summary>
     public async Task<CallAnswer> CallAsync(Uri place, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -67,23 +71,28 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    /// <summary>What the worker there tells of its elections.</summary>
-    /// <exception cref="HttpRequestException">It was not reached, or its answer was refused or too long.</exception>
-    /// <exception cref="OperationCanceledException">It took too long.</exception>
-    /// <exception cref="JsonException">Its answer is none of a worker.</exception>
+    /// <summary>Gets a worker's details for each of its elections.</summary>
+    /// <exception cref="HttpRequestException">
+    /// The request failed, the status was not 200, or the response was too large.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">The request timed out.</exception>
+    /// <exception cref="JsonException">The response is not that of a worker.</exception>
     public async Task<IReadOnlyList<NodeAnswer>> AskAsync(Uri place, TimeSpan bound, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(bound);
         using var response = await _http.GetAsync(new Uri(place, "election"), limit.Token);
         if (response.StatusCode != HttpStatusCode.OK)
-            throw new HttpRequestException($"answered {(int)response.StatusCode}", null, response.StatusCode);
+            throw new HttpRequestException($"The worker returned HTTP {(int)response.StatusCode}.", null, response.StatusCode);
         return NodeAnswer.Read(await response.Content.ReadAsByteArrayAsync(limit.Token));
     }
 
-    /// <summary>Orders something, and shows that it has the token (<see cref="DrillProof"/>); the answer's status alone, for its text could be anybody's.</summary>
-    /// <exception cref="HttpRequestException">No answer came.</exception>
-    /// <exception cref="OperationCanceledException">It took too long.</exception>
+    /// <summary>
+    /// Sends an admin command, authenticated with <see cref="DrillProof"/>. Returns only the status code, because the
+    /// response body is untrusted.
+    /// </summary>
+    /// <exception cref="HttpRequestException">No response was received.</exception>
+    /// <exception cref="OperationCanceledException">The request timed out.</exception>
     public async Task<HttpStatusCode> OrderAsync(Uri place, string election, string order, CandidateId node, string token, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -93,7 +102,9 @@ internal sealed class NodeClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Null for what is no address of a web server as a whole.</summary>
+    /// <summary>
+    /// Parses an HTTP or HTTPS URL without user info, path, query or fragment. Returns null otherwise.
+    /// </summary>
     private static Uri? Root(string? address) =>
         Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/", Fragment: "" } ? uri : null;
 }

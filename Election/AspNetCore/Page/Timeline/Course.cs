@@ -5,7 +5,8 @@ using AspireElection.Dashboard.Words;
 namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>
-/// Who led an election when: from the history that leaders wrote, and at its end from what the dashboard itself sees.
+/// The leaders of an election over time. It is built from the history that the leaders recorded, followed by the page's
+/// own latest observations.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Course
@@ -13,39 +14,41 @@ public sealed class Course
     private Course(IReadOnlyList<Stretch> stretches, IReadOnlyList<PlacedTransition> transitions) =>
         (Stretches, Transitions) = (stretches, transitions);
 
-    /// <summary>Oldest first, without holes; the first begins with time itself.</summary>
+    /// <summary>
+    /// The contiguous segments, oldest first. The first starts at <see cref="DateTimeOffset.MinValue"/>.
+    /// </summary>
     public IReadOnlyList<Stretch> Stretches { get; }
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>The leader changes, oldest first.</summary>
     public IReadOnlyList<PlacedTransition> Transitions { get; }
 
-    /// <summary>The one in which a moment lies.</summary>
+    /// <summary>Returns the segment that contains a time.</summary>
     public Stretch At(DateTimeOffset moment) => Stretches.Last(s => s.From <= moment);
 
-    /// <summary>What of it lies between two moments, cut at both.</summary>
+    /// <summary>Returns the segments that overlap an interval, clipped to it.</summary>
     public IEnumerable<Stretch> Between(DateTimeOffset from, DateTimeOffset to) => Stretches
         .Where(s => s.From == s.To ? s.From >= from && s.From <= to : s.From < to && s.To > from)
         .Select(s => s with { From = s.From < from ? from : s.From, To = s.To > to ? to : s.To });
 
-    /// <summary>The course up to now.</summary>
-    public static Course Of(ElectionPicture picture, TimeProvider clock)
+    /// <summary>Builds the timeline up to the current time.</summary>
+    public static Course Of(ElectionPicture snapshot, TimeProvider clock)
     {
         var now = clock.GetUtcNow();
-        var known = picture is { Trouble: not null, HeardAt: { } heard } && heard < now ? heard : now;
-        var transitions = PlacedTransition.Place(picture.History, picture.Leader, known);
+        var known = snapshot is { Trouble: not null, HeardAt: { } heard } && heard < now ? heard : now;
+        var transitions = PlacedTransition.Place(snapshot.History, snapshot.Leader, known);
         var draft = new CourseDraft();
         if (transitions.Count == 0)
-            draft.Doubt("no transition was written down");
+            draft.Doubt("no leader changes are recorded");
         foreach (var transition in transitions)
             Take(draft, transition);
-        if (picture.Leader is { } leader)
-            TakeLeader(draft, picture, leader, known, clock);
-        else if (picture.Vacancy is { } vacancy)
+        if (snapshot.Leader is { } leader)
+            TakeLeader(draft, snapshot, leader, known, clock);
+        else if (snapshot.Vacancy is { } vacancy)
             TakeVacancy(draft, vacancy, known);
         else
-            draft.Doubt("the dashboard has not seen the seat yet");
+            draft.Doubt("the election page has not read the lease yet");
         if (known < now)
-            draft.Turn(new Stretch(StretchKind.Unknown, known, now) { Why = "the store does not answer" });
+            draft.Turn(new Stretch(StretchKind.Unknown, known, now) { Why = "the store is unavailable" });
         return new Course(draft.Close(now), transitions);
     }
 
@@ -53,9 +56,9 @@ public sealed class Course
     {
         var transition = placed.Transition;
         if (draft.Open.Kind == StretchKind.Led && transition.PreviousTerm > draft.Open.Term)
-            draft.Doubt($"term {transition.PreviousTerm} was not written down");
+            draft.Doubt($"term {transition.PreviousTerm} was not recorded");
         else if (draft.Open.Term == 0 && transition.Reason == "first")
-            draft.Doubt("there was no leader known before");
+            draft.Doubt("no earlier leader is recorded");
         if (placed.Gap is { } gap && gap > TimeSpan.Zero)
         {
             var from = placed.At.UtcTicks > gap.Ticks ? placed.At - gap : DateTimeOffset.MinValue;
@@ -65,26 +68,26 @@ public sealed class Course
         draft.Turn(Led(placed.At, transition.Node, transition.Term));
     }
 
-    private static void TakeLeader(CourseDraft draft, ElectionPicture picture, Leader leader, DateTimeOffset known, TimeProvider clock)
+    private static void TakeLeader(CourseDraft draft, ElectionPicture snapshot, Leader leader, DateTimeOffset known, TimeProvider clock)
     {
-        // Its own entry follows after its grant, and may never come.
+        // A leader records its transition after it acquires the lease, so the entry may be late or missing.
         if (leader.Term > draft.Open.Term)
         {
-            if (picture.VacancyBefore is { } vacancy)
+            if (snapshot.VacancyBefore is { } vacancy)
                 TakeVacancy(draft, vacancy, known);
             draft.Turn(Led(leader.Since < known ? leader.Since : known, leader.NodeId, leader.Term));
         }
 
-        var overdue = -picture.LeaseLeft(clock);
-        if (picture.Trouble is null && overdue > Verdict.Grace && draft.Open.Term == leader.Term)
-            draft.Turn(new Stretch(StretchKind.Leaderless, known - overdue, known) { Why = $"the lease of {leader.NodeId} ran out" });
+        var overdue = -snapshot.LeaseLeft(clock);
+        if (snapshot.Trouble is null && overdue > Verdict.Grace && draft.Open.Term == leader.Term)
+            draft.Turn(new Stretch(StretchKind.Leaderless, known - overdue, known) { Why = $"the lease of {leader.NodeId} expired" });
     }
 
     private static void TakeVacancy(CourseDraft draft, Vacancy vacancy, DateTimeOffset known)
     {
         if (vacancy.Last is { } last)
         {
-            // The history knows a later leader, whom the dashboard has not seen on the seat yet.
+            // The history already contains a later leader than the one that the page last observed.
             if (draft.Open.Term > last.Term)
                 return;
             if (last.Term > draft.Open.Term)
@@ -93,10 +96,10 @@ public sealed class Course
 
         var since = vacancy.Since < known ? vacancy.Since : known;
         if (vacancy.AtLeast && draft.Open.Kind == StretchKind.Led)
-            draft.Doubt("the dashboard was not there when its term ended");
+            draft.Doubt("the election page did not observe the end of the term");
         draft.Turn(new Stretch(StretchKind.Leaderless, since, known)
         {
-            Why = vacancy.Last is not { } before ? "" : vacancy.Released ? $"{before.NodeId} gave the seat back" : $"{before.NodeId} was lost",
+            Why = vacancy.Last is not { } before ? "" : vacancy.Released ? $"{before.NodeId} released the lease" : $"{before.NodeId} lost the lease",
         });
     }
 

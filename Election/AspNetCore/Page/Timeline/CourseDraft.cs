@@ -1,17 +1,17 @@
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>A course in the making: each turn ends one stretch and opens the next.</summary>
+/// <summary>Builds a timeline segment by segment. Starting a segment ends the previous one.</summary>
 internal sealed class CourseDraft
 {
     private readonly List<Stretch> _closed = [];
 
-    /// <summary>The one that has not ended yet.</summary>
+    /// <summary>The segment that has not ended yet.</summary>
     public Stretch Open { get; private set; } = new(StretchKind.Unknown, DateTimeOffset.MinValue, DateTimeOffset.MinValue)
     {
-        Why = "older transitions are not kept",
+        Why = "older leader changes are not retained",
     };
 
-    /// <summary>Nothing begins before what is there already: it would overlap.</summary>
+    /// <summary>Starts a segment, no earlier than the start of the current one so that they cannot overlap.</summary>
     public void Turn(Stretch next)
     {
         var at = next.From < Open.From ? Open.From : next.From;
@@ -20,7 +20,7 @@ internal sealed class CourseDraft
         Open = next with { From = at };
     }
 
-    /// <summary>The open stretch was so at its beginning; nobody knows for how long.</summary>
+    /// <summary>Marks the current segment as unknown: its state held at its start, but for an unknown time.</summary>
     public void Doubt(string why) => Open = Open with { Kind = StretchKind.Unknown, Why = why };
 
     public IReadOnlyList<Stretch> Close(DateTimeOffset at)

@@ -2,11 +2,13 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>A part of a course as it is drawn: places and widths in percent of the lane.</summary>
+/// <summary>The layout of a part of a timeline. Positions and widths are percentages of the lane's width.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Lane
 {
-    /// <summary>What is narrower than this is not drawn by itself: two pixels of a wide page, and a bound on what is drawn.</summary>
+    /// <summary>
+    /// The minimum width of a box, in percent. It is about two pixels on a wide page and limits the number of boxes.
+    /// </summary>
     private const double Least = 0.15;
 
     private readonly List<LaneBox> _boxes = [];
@@ -18,16 +20,16 @@ public sealed class Lane
 
     public DateTimeOffset To { get; }
 
-    /// <summary>Everything but the gaps, left to right.</summary>
+    /// <summary>The boxes of all segments except the gaps, left to right.</summary>
     public IReadOnlyList<LaneBox> Boxes => _boxes;
 
-    /// <summary>Times without a leader, left to right; neighbours that no eye could part are one.</summary>
+    /// <summary>The periods without a leader, left to right. Gaps too close to distinguish are merged.</summary>
     public IReadOnlyList<LaneBox> Gaps => _gaps;
 
-    /// <summary>What is cut out of the course, oldest first.</summary>
+    /// <summary>The segments in the lane's interval, oldest first.</summary>
     public required IReadOnlyList<Stretch> Stretches { get; init; }
 
-    /// <summary>The marks of the axis.</summary>
+    /// <summary>The times of the axis ticks.</summary>
     public required IReadOnlyList<DateTimeOffset> Ticks { get; init; }
 
     public static Lane Of(Course course, DateTimeOffset from, DateTimeOffset to, TimelineRange range)
@@ -44,7 +46,7 @@ public sealed class Lane
         return lane;
     }
 
-    /// <summary>How far right a moment is, in percent.</summary>
+    /// <summary>Returns the horizontal position of a time, in percent.</summary>
     public double Place(DateTimeOffset when) => Math.Clamp(100 * ((when - From) / (To - From)), 0, 100);
 
     private void AddBox(Stretch stretch, bool isLast)
@@ -75,11 +77,11 @@ public sealed class Lane
     }
 }
 
-/// <summary>Something in a lane.</summary>
-/// <param name="Left">Where it begins, in percent.</param>
-/// <param name="Width">How wide it is, in percent.</param>
-/// <param name="Stretch">What it shows; of several, the first.</param>
-/// <param name="Count">How many stretches it stands for.</param>
-/// <param name="Length">How long they were together.</param>
+/// <summary>A rectangle in a lane.</summary>
+/// <param name="Left">The left edge, in percent.</param>
+/// <param name="Width">The width, in percent.</param>
+/// <param name="Stretch">The segment shown, or the first one if several are merged.</param>
+/// <param name="Count">The number of merged segments.</param>
+/// <param name="Length">The total duration of the segments.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneBox(double Left, double Width, Stretch Stretch, int Count, TimeSpan Length);

@@ -2,23 +2,23 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>Where there is room for a label.</summary>
+/// <summary>The screen sizes on which a label fits.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum Room
 {
-    /// <summary>On no page: the list beside the lane has it.</summary>
+    /// <summary>The label never fits. The list next to the lane has the same information.</summary>
     None,
 
-    /// <summary>On a wide page alone.</summary>
+    /// <summary>The label fits only on a wide screen.</summary>
     Wide,
 
-    /// <summary>On a telephone, too.</summary>
+    /// <summary>The label also fits on a phone.</summary>
     Always,
 }
 
 /// <summary>
-/// Which labels of a lane are shown. The server does not know how wide a lane will be; it knows that of a telephone, and
-/// from which width on the style sheet calls a page wide.
+/// Decides which labels of a lane are shown. The server does not know the lane's width, so it tests two widths in
+/// pixels: that of a phone, and that at the style sheet's breakpoint for wide screens.
 /// </summary>
 internal static class LaneLabels
 {
@@ -28,24 +28,24 @@ internal static class LaneLabels
     private const double Padding = 12;
     private const int Most = 60;
 
-    /// <summary>Room within a box.</summary>
+    /// <summary>Returns where a label fits inside its box.</summary>
     public static Room Inside(LaneBox box, string label)
     {
         var needed = label.Length * Letter + Padding;
         return box.Width / 100 * Narrow >= needed ? Room.Always : box.Width / 100 * Broad >= needed ? Room.Wide : Room.None;
     }
 
-    /// <summary>Room in a row of its own, in which labels must not overlap; the longest gap is placed first.</summary>
+    /// <summary>Lays out labels in a separate row without overlap. Longer gaps take precedence.</summary>
     public static IReadOnlyList<(LaneBox Box, string Label, Room Room)> InARow(IReadOnlyList<LaneBox> boxes, Func<LaneBox, string> label)
     {
         var row = boxes.OrderByDescending(b => b.Length).Take(Most).Select(b => (Box: b, Label: label(b))).ToList();
         var narrow = Fitting(row, Narrow, []);
-        // What a telephone shows, a wide page shows as well.
+        // Every label that is shown on a phone is also shown on a wide screen.
         var broad = Fitting(row, Broad, narrow);
         return [.. row.Select((r, i) => (r.Box, r.Label, narrow.Contains(i) ? Room.Always : broad.Contains(i) ? Room.Wide : Room.None))];
     }
 
-    /// <summary>How a label at a place is aligned so that it stays within the lane.</summary>
+    /// <summary>Returns the text anchor that keeps a label at this position inside the lane.</summary>
     public static string Anchor(double place) => place < 8 ? "start" : place > 92 ? "end" : "middle";
 
     private static List<int> Fitting(List<(LaneBox Box, string Label)> row, double width, List<int> first)

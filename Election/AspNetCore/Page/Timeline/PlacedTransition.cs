@@ -3,10 +3,10 @@ using AspireElection.History;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>A transition at its place in time.</summary>
-/// <param name="Transition">As its leader wrote it.</param>
-/// <param name="At">Where it is drawn: between its neighbours, and never in the dashboard's future.</param>
-/// <param name="Gap">For how long nobody led before it; null when that is not known.</param>
+/// <summary>A transition with its position on the timeline.</summary>
+/// <param name="Transition">The transition as its leader recorded it.</param>
+/// <param name="At">The time at which it is drawn: between the adjacent transitions, and never in the future.</param>
+/// <param name="Gap">The leaderless time before the transition, or null if unknown.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, TimeSpan? Gap)
 {
@@ -16,19 +16,22 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
     /// <summary>Whether the gap may have been longer.</summary>
     public bool IsAtLeast => Transition.IsAtLeast;
 
-    /// <summary>How long the gap was at the most; null where that is not known.</summary>
+    /// <summary>The upper bound of the gap, or null if unknown.</summary>
     public TimeSpan? Most => Transition.SilenceMs is > 0 and <= LongestMs and var longer ? Gap + TimeSpan.FromMilliseconds(longer) : Gap;
 
-    /// <summary>By how much its leader's clock was ahead of the others; zero for less than a second.</summary>
+    /// <summary>How far the leader's clock was ahead of the others, or zero if the skew is under a second.</summary>
     public TimeSpan ClockAhead => (Transition.At - At).Duration() < Tolerance ? TimeSpan.Zero : Transition.At - At;
 
     /// <summary>
-    /// Terms are in order, the clocks of their leaders need not be. Most transitions that agree with each other stay where
-    /// their clocks put them, and those in between are moved: else one wrong clock would squeeze all the others together.
+    /// Positions transitions on the timeline. Terms are ordered, but their timestamps come from different clocks and
+    /// may not be. The largest consistent set keeps its timestamps and the rest are moved, so that one wrong clock does
+    /// not displace all other transitions.
     /// </summary>
-    /// <param name="history">Rising in terms.</param>
-    /// <param name="leader">Who leads now: the store's time of its term stands for that of a clock that is ahead.</param>
-    /// <param name="until">The end of what is known.</param>
+    /// <param name="history">The transitions in ascending order of term.</param>
+    /// <param name="leader">
+    /// The current leader. If its transition has a future timestamp, the store's start time of the term is used.
+    /// </param>
+    /// <param name="until">The latest time for which the state is known.</param>
     public static IReadOnlyList<PlacedTransition> Place(IReadOnlyList<Transition> history, Leader? leader, DateTimeOffset until)
     {
         var told = history.Select(t => t.At > until && leader is { } now && now.Term == t.Term ? now.Since : t.At).ToArray();
@@ -45,7 +48,7 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
             }
             else
             {
-                // Not before the neighbour below that stays, not after the one above.
+                // Clamp the time between the previous consistent transition and the next transition.
                 var earlier = next > 0 ? told[agreeing[next - 1]] : DateTimeOffset.MinValue;
                 later = told[i] > later ? later : told[i] < earlier ? earlier : told[i];
             }
@@ -56,7 +59,9 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
         return placed;
     }
 
-    /// <summary>The indices of a longest part whose times never go back and end by <paramref name="until"/>.</summary>
+    /// <summary>
+    /// Returns the indices of a longest non-decreasing subsequence of the times up to <paramref name="until"/>.
+    /// </summary>
     private static List<int> LongestRising(DateTimeOffset[] times, DateTimeOffset until)
     {
         var ends = new List<int>();
@@ -87,7 +92,8 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
     }
 
     /// <summary>
-    /// Null for what no clock measured: entries come from the store, where others write. Who does not know why a term ended did not see it end.
+    /// Returns the leaderless time, or null if it is implausible (store entries are untrusted). It is also null for an
+    /// unknown reason, because the new leader then did not observe the end of the previous term.
     /// </summary>
     private static TimeSpan? Length(Transition transition) =>
         transition is { LeaderlessMs: >= 0 and <= LongestMs and var ms, Reason: not "unknown" } ? TimeSpan.FromMilliseconds(ms) : null;

@@ -3,22 +3,22 @@ using AspireElection.History;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>A hand-over as one bar: its parts one after the other, as the new leader measured them.</summary>
-/// <param name="Transition">Whose.</param>
-/// <param name="Parts">In their order.</param>
-/// <param name="TotalMs">All of them together, in milliseconds.</param>
+/// <summary>The phases of a failover or handover as the new leader measured them, laid out as one bar.</summary>
+/// <param name="Transition">The leader change.</param>
+/// <param name="Parts">The phases in chronological order.</param>
+/// <param name="TotalMs">The total duration of the phases, in milliseconds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Replay(PlacedTransition Transition, IReadOnlyList<ReplayPart> Parts, double TotalMs)
 {
     private const int MostParts = 12;
     private const double LongestMs = 1e9;
 
-    /// <summary>That of the last failover; null when there was none.</summary>
+    /// <summary>Returns the breakdown of the last failover, or null if there has been none.</summary>
     public static Replay? OfLast(Course course)
     {
         if (course.Transitions.LastOrDefault(t => TransitionWords.IsFailover(t.Transition)) is not { } last)
             return null;
-        // Entries come from the store, where others write.
+        // Store entries are untrusted, so the values and the number of steps are limited.
         var steps = last.Transition.Steps.Where(s => s.Ms is >= 0 and <= LongestMs).Take(MostParts).ToList();
         var total = steps.Sum(s => s.Ms);
         var parts = new List<ReplayPart>();
@@ -33,14 +33,14 @@ public sealed record Replay(PlacedTransition Transition, IReadOnlyList<ReplayPar
     }
 }
 
-/// <summary>A part of the bar.</summary>
-/// <param name="Step">What was measured.</param>
-/// <param name="Left">Where it begins, in percent.</param>
-/// <param name="Width">How wide it is, in percent.</param>
+/// <summary>One phase in the bar of a failover.</summary>
+/// <param name="Step">The measured step.</param>
+/// <param name="Left">The left edge, in percent.</param>
+/// <param name="Width">The width, in percent.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplayPart(TransitionStep Step, double Left, double Width)
 {
-    /// <summary>As the style sheet knows it.</summary>
+    /// <summary>The CSS class of the phase.</summary>
     public string Style => Step.Name switch
     {
         "silence" => "silence",
@@ -51,14 +51,14 @@ public sealed record ReplayPart(TransitionStep Step, double Left, double Width)
         _ => "other",
     };
 
-    /// <summary>What the word means.</summary>
+    /// <summary>The description of the phase, shown as a tooltip.</summary>
     public string Meaning => Step.Name switch
     {
-        "silence" => "from the last sign of the old leader to when it had to stop",
-        "drain" => "from the signal to the end of the old leader's work",
-        "release" => "until the seat was free",
-        "grant" => "until the new leader held it",
-        "first job" => "until its first job began",
+        "silence" => "From the previous leader's last sign of life until it had to step down",
+        "drain" => "From the stop signal until the previous leader finished its work",
+        "release" => "Until the lease was released",
+        "grant" => "Until the new leader acquired the lease",
+        "first job" => "Until the new leader started its first job",
         _ => "",
     };
 }

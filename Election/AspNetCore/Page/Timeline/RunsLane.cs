@@ -3,16 +3,18 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>The known runs of a job in a lane, so that a run that was missed lines up with its gap.</summary>
-/// <param name="Job">The job's name.</param>
-/// <param name="Runs">Oldest first; where each begins and how wide it is, in percent.</param>
+/// <summary>
+/// The recorded runs of a job, aligned with the timeline so that a missed run can be matched to a gap.
+/// </summary>
+/// <param name="Job">The name of the job.</param>
+/// <param name="Runs">The runs, oldest first, each with its left edge and width in percent.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunsLane(string Job, IReadOnlyList<(PastRun Run, double Left, double Width)> Runs)
 {
     private const int Most = 8;
     private const double Least = 0.3;
 
-    /// <summary>Of the first jobs that ran in that time.</summary>
+    /// <summary>Creates lanes for the first jobs that ran in the interval of <paramref name="lane"/>.</summary>
     public static IReadOnlyList<RunsLane> Of(IReadOnlyList<JobState> jobs, Lane lane) =>
     [
         .. jobs.Select(job => new RunsLane(job.Job,

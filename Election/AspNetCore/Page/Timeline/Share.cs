@@ -2,15 +2,19 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>How much of a lane one node, nobody, or nobody knows who, had: the lane's legend.</summary>
-/// <param name="Kind">Of which stretches.</param>
-/// <param name="Node">Who led; null for the others.</param>
-/// <param name="Length">For how long, together.</param>
-/// <param name="Count">In how many stretches.</param>
+/// <summary>
+/// An entry in a lane's legend: the total time of one leader, of the gaps, or of the periods without data.
+/// </summary>
+/// <param name="Kind">The kind of the segments.</param>
+/// <param name="Node">The leader, or null for the other kinds.</param>
+/// <param name="Length">The total duration of the segments.</param>
+/// <param name="Count">The number of segments.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Share(StretchKind Kind, string? Node, TimeSpan Length, int Count)
 {
-    /// <summary>Nodes by name, then the time without a leader, then what is not known.</summary>
+    /// <summary>
+    /// Creates the legend: the leaders by name, then the leaderless time, then the time without data.
+    /// </summary>
     public static IReadOnlyList<Share> Of(Lane lane) =>
     [
         .. lane.Stretches

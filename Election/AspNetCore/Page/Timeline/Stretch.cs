@@ -2,34 +2,34 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>What is known of a piece of an election's past.</summary>
+/// <summary>The state of an election during a timeline segment.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum StretchKind
 {
-    /// <summary>Nobody wrote down who led.</summary>
+    /// <summary>There is no record of the leader.</summary>
     Unknown,
 
-    /// <summary>One node led, in one term.</summary>
+    /// <summary>One node was the leader, in one term.</summary>
     Led,
 
-    /// <summary>Nobody led.</summary>
+    /// <summary>There was no leader.</summary>
     Leaderless,
 }
 
-/// <summary>A piece of an election's past in which one thing was so.</summary>
-/// <param name="Kind">What was so.</param>
-/// <param name="From">When it began.</param>
-/// <param name="To">When it ended, or how far it is known.</param>
+/// <summary>A period in which the state of an election did not change.</summary>
+/// <param name="Kind">The state during the period.</param>
+/// <param name="From">The start of the period.</param>
+/// <param name="To">The end of the period, or the latest known time if it has not ended.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Stretch(StretchKind Kind, DateTimeOffset From, DateTimeOffset To)
 {
-    /// <summary>Who led; where it is not known how long, who led at the beginning.</summary>
+    /// <summary>The leader. For an unknown segment, the leader at its start, if any.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The term of <see cref="Node"/>; 0 without one.</summary>
+    /// <summary>The term of <see cref="Node"/>, or 0 if there is no node.</summary>
     public long Term { get; init; }
 
-    /// <summary>Why it is not known, or why nobody led; for people.</summary>
+    /// <summary>Why the state is unknown or why there was no leader, for display.</summary>
     public string Why { get; init; } = "";
 
     public TimeSpan Length => To - From;

@@ -3,12 +3,12 @@ using System.Globalization;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>How much of the past a lane shows.</summary>
-/// <param name="Name">As in the page's address.</param>
-/// <param name="Words">For people.</param>
-/// <param name="Length">From its left end to its right.</param>
-/// <param name="Tick">From one mark of the axis to the next.</param>
-/// <param name="Format">Of the times at the axis.</param>
+/// <summary>The time span that a timeline shows.</summary>
+/// <param name="Name">The value of the <c>range</c> query parameter.</param>
+/// <param name="Words">The label, for display.</param>
+/// <param name="Length">The duration from the left edge to the right edge.</param>
+/// <param name="Tick">The interval between axis ticks.</param>
+/// <param name="Format">The format of the axis labels.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TimelineRange(string Name, string Words, TimeSpan Length, TimeSpan Tick, string Format)
 {
@@ -18,15 +18,18 @@ public sealed record TimelineRange(string Name, string Words, TimeSpan Length, T
 
     public static readonly TimelineRange Day = new("24h", "24 h", TimeSpan.FromHours(24), TimeSpan.FromHours(6), "HH:mm");
 
-    public static IReadOnlyList<TimelineRange> All { get; } = [Minute, Quarter, Day];
+    /// <summary>Fits the recorded history of the last 15 minutes; see <see cref="TimelineWindow"/>.</summary>
+    public static readonly TimelineRange Auto = Quarter with { Name = "auto", Words = "Auto" };
 
-    /// <summary>The one that is shown to whoever names none.</summary>
-    public static TimelineRange Default => Quarter;
+    public static IReadOnlyList<TimelineRange> All { get; } = [Auto, Minute, Quarter, Day];
 
-    /// <summary>Null for a name that no range has.</summary>
+    /// <summary>The range that is used if the URL does not specify one.</summary>
+    public static TimelineRange Default => Auto;
+
+    /// <summary>Returns the range with this name, the default for an empty name, or null for an unknown name.</summary>
     public static TimelineRange? Named(string? name) => string.IsNullOrEmpty(name) ? Default : All.FirstOrDefault(r => r.Name == name);
 
-    /// <summary>In which a lane that follows the present moves on.</summary>
+    /// <summary>The interval at which a live timeline advances.</summary>
     internal TimeSpan Step => TimeSpan.FromSeconds(Math.Clamp(Length.TotalSeconds / 90, 2, 300));
 
     public string Time(DateTimeOffset when) => when.UtcDateTime.ToString(Format, CultureInfo.InvariantCulture);

@@ -4,59 +4,60 @@ using AspireElection.History;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>A transition in words.</summary>
+/// <summary>Formats a leader change for display.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TransitionWords
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    /// <summary>The old leader handed over, rather than fell silent.</summary>
+    /// <summary>Whether the previous leader handed over deliberately instead of failing.</summary>
     public static bool IsGraceful(Transition transition) => transition.Reason is "resigned" or "preempted" or "stopped" or "released";
 
-    /// <summary>Somebody led before: a first leader replaces nobody.</summary>
+    /// <summary>Whether the transition replaced a leader, which the first one does not.</summary>
     public static bool IsFailover(Transition transition) => transition.Reason != "first";
 
     /// <summary>
-    /// How long no leader was at work, the one number of a failover: <c>7.3 s</c>, <c>at least 7.3 s</c>, or <c>up to 2.0 s</c> where it may have been
-    /// next to nothing; null where it is not known.
+    /// Formats the leaderless time as <c>7.3 s</c>, as <c>at least 7.3 s</c>, or as <c>up to 2.0 s</c> if the lower
+    /// bound is close to zero. Returns null if the time is unknown.
     /// </summary>
     public static string? Gap(PlacedTransition placed) => placed.Gap is not { } gap ? null
         : !placed.IsAtLeast ? Brief(gap)
         : gap >= Second || placed.Most is not { } most ? $"at least {Brief(gap)}"
         : $"up to {Brief(most)}";
 
-    /// <summary>How the term before ended: <c>node-1 resigned</c>.</summary>
+    /// <summary>Describes how the previous term ended, for example <c>node-1 resigned</c>.</summary>
     public static string Ending(Transition transition)
     {
         var before = transition.PreviousNode ?? "an unknown leader";
         return transition.Reason switch
         {
-            "first" => "there was no leader known before",
+            "first" => "no earlier leader is recorded",
             "resigned" => $"{before} resigned",
-            "released" => $"{before} gave the seat back",
-            "preempted" => $"{before} made way for one of higher priority",
-            "stopped" => $"{before} was stopped and handed over",
-            "expired" => $"{before} fell silent",
-            "died" => $"the process of {before} ended",
+            "released" => $"{before} released the lease",
+            "preempted" => $"{before} yielded to a higher-priority candidate",
+            "stopped" => $"{before} shut down and handed over",
+            "expired" => $"{before} stopped renewing its lease",
+            "died" => $"the process of {before} exited",
             "disconnected" => $"the connection of {before} closed",
-            "lost" => $"{before} lost the seat",
-            _ when transition.PreviousNode is null => "who led before is not known",
-            _ => $"{before} led before and why it ceased is not known",
+            "lost" => $"{before} lost the lease",
+            _ when transition.PreviousNode is null => "the previous leader is unknown",
+            _ => $"the term of {before} ended for an unknown reason",
         };
     }
 
-    /// <summary>What happened: <c>node-1 resigned; node-2 led 12 ms later</c>.</summary>
+    /// <summary>Describes a leader change, for example <c>node-1 resigned; node-2 took over after 12 ms</c>.</summary>
     public static string Whole(PlacedTransition placed)
     {
         var transition = placed.Transition;
         if (!IsFailover(transition))
-            return $"{transition.Node} became the first leader that is known";
-        var again = transition.Node == transition.PreviousNode ? " again" : "";
-        return $"{Ending(transition)}; {transition.Node} led{again} "
-            + (Gap(placed) is { } gap ? $"{gap} later" : "after a time that is not known");
+            return $"{transition.Node} became the first leader on record";
+        var verb = transition.Node == transition.PreviousNode ? "became leader again" : "took over";
+        return $"{Ending(transition)}; {transition.Node} {verb} after {Gap(placed) ?? "an unknown time"}";
     }
 
-    /// <summary>Times without a leader are mostly of some milliseconds; up to a minute they are told to a tenth of a second.</summary>
+    /// <summary>
+    /// Formats a short duration: in milliseconds below a second, and in tenths of a second below a minute.
+    /// </summary>
     public static string Brief(TimeSpan length) => length.TotalMilliseconds switch
     {
         0 => "0 ms",

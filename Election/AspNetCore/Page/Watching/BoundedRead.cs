@@ -3,8 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection.Dashboard.Watching;
 
 /// <summary>
-/// Asks the store within a time bound. A question that does not even end when it is cancelled is left behind, and no
-/// other is asked before it has ended: a hanging store would else collect one more each second.
+/// Reads from the store with a timeout. A read that ignores cancellation is abandoned, and no new read starts until it
+/// completes. Otherwise a hung store would accumulate one pending read per second.
 /// </summary>
 internal sealed class BoundedRead(TimeSpan bound)
 {

@@ -2,17 +2,19 @@ using AspireElection.Timing;
 
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Tells any number of waiters that something is new; what it is they look up themselves.</summary>
+/// <summary>Notifies any number of waiters that something changed. It carries no data.</summary>
 internal sealed class ChangeSignal
 {
     private TaskCompletionSource _next = New();
 
-    /// <summary>Ends with the next change. Take it before looking, or a change between look and wait is missed.</summary>
+    /// <summary>
+    /// Completes on the next change. Get the task before reading the state, or a change in between is missed.
+    /// </summary>
     public Task Next => Volatile.Read(ref _next).Task;
 
     public void Raise() => Interlocked.Exchange(ref _next, New()).SetResult();
 
-    /// <summary>Waits for <paramref name="change"/>, at most for <paramref name="bound"/>.</summary>
+    /// <summary>Waits until <paramref name="change"/> completes or <paramref name="bound"/> elapses.</summary>
     public static async Task WaitAsync(Task change, TimeSpan bound, CancellationToken stopping)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);

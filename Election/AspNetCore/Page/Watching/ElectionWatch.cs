@@ -4,8 +4,8 @@ using AspireElection.Jobs;
 namespace AspireElection.Dashboard.Watching;
 
 /// <summary>
-/// Keeps the newest picture of one election, looking into the store as somebody who is no member. The page shows the
-/// picture and never waits for the store.
+/// Maintains the latest snapshot of one election by reading the store without joining the election. The page renders
+/// the snapshot and therefore never waits for the store.
 /// </summary>
 internal sealed class ElectionWatch(string election, string kind, TimeProvider clock, ChangeSignal changed, Viewers viewers, ILogger logger)
 {
@@ -14,15 +14,18 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LookAnew = TimeSpan.FromSeconds(15);
 
-    /// <summary>No clock of a store is that far ahead of this one.</summary>
+    /// <summary>The largest plausible amount by which the store's clock can be ahead of this one.</summary>
     private static readonly TimeSpan OtherClocks = TimeSpan.FromDays(1);
 
-    /// <summary>A page is rendered each second anyway: what is left of a lease may run down to zero there until then.</summary>
+    /// <summary>
+    /// Slightly more than the render interval. If less than this remains of a lease, its renewal is rendered
+    /// immediately, or the bar could reach zero before the next regular rendering.
+    /// </summary>
     private static readonly TimeSpan UntilNextRendering = TimeSpan.FromSeconds(1.2);
 
     /// <summary>
-    /// Entries of the history come some 10 ms after the change that they tell of, or some 100 where the machine is busy, and
-    /// are completed once the first job runs. What comes later still is found by the last of these periods, which repeats.
+    /// The delays between history reads after a leader change. The entry is written about 10 ms after the change, or
+    /// 100 ms on a busy machine, and is updated when the first job runs. The last delay repeats.
     /// </summary>
     private static readonly TimeSpan[] HistoryPeriods =
         [.. new[] { 0.1, 0.2, 0.2, 0.2, 0.2, 0.3, 1, 4, 15 }.Select(TimeSpan.FromSeconds)];
@@ -33,32 +36,32 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
     private readonly BoundedRead _historyReads = new(Bound);
     private readonly ChangeSignal _leaderChanged = new();
     private readonly SeenHistory _history = new();
-    private ElectionPicture _picture = new(election, kind);
+    private ElectionPicture _snapshot = new(election, kind);
     private bool _seatSeen;
     private bool _listsRead;
     private bool _historyRead;
     private string? _seatTrouble;
     private string? _listTrouble;
 
-    public ElectionPicture Picture => Volatile.Read(ref _picture);
+    public ElectionPicture Snapshot => Volatile.Read(ref _snapshot);
 
     public Task RunAsync(IElectionStore store, CancellationToken stopping) =>
         Task.WhenAll(ObserveAsync(store, stopping), ReadAsync(store, stopping), ReadHistoryAsync(store, stopping));
 
-    /// <summary>Somebody who leads was called.</summary>
+    /// <summary>Records the result of probing the leader of a term.</summary>
     public void Called(long term, DateTimeOffset sentAt, CallAnswer answer)
     {
         bool isNews;
         lock (_gate)
         {
-            var before = _picture;
+            var before = _snapshot;
             var after = before with { Life = LeaderLife.After(before.Life, term, sentAt, answer) };
             if (after.Life is { EndedAt: { } end })
                 _history.Ended(after.Life.Term, end);
             else
                 _history.GoesOn(term);
             isNews = IsNews(before, after);
-            Volatile.Write(ref _picture, after);
+            Volatile.Write(ref _snapshot, after);
         }
 
         if (isNews)
@@ -69,7 +72,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
     {
         while (!stopping.IsCancellationRequested)
         {
-            // An observation may have died without a word. Whenever the seat should have been heard of, look anew.
+            // An observation can fail silently, so it is restarted whenever an expected update is overdue.
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             limit.CancelAfter(Bound);
             var heard = false;
@@ -78,9 +81,9 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
                 await foreach (var sighting in store.ObserveAsync(election, limit.Token))
                 {
                     heard = true;
-                    var leader = Picture.Leader?.Term;
+                    var leader = Snapshot.Leader?.Term;
                     Take(p => p.With(new StoreTime(store, clock).FromStore(sighting), clock), ref _seatTrouble, ref _seatSeen);
-                    if (Picture.Leader?.Term != leader)
+                    if (Snapshot.Leader?.Term != leader)
                         _leaderChanged.Raise();
                     limit.CancelAfter(UntilOverdue());
                 }
@@ -107,7 +110,8 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
                 var (members, jobs) = await _reads.AskAsync(
                     async limit => (await store.ListAsync(election, limit), await JobState.ReadAllAsync(store, election, limit)),
                     stopping);
-                // Who is heard of in the future would make all others seem silent.
+                // A heartbeat far in the future is discarded, because it would make all other members look
+                // unresponsive.
                 var latest = clock.GetUtcNow() + OtherClocks;
                 members = WithoutFormerLives([.. members.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
                 Take(p => p with { Members = members, Jobs = jobs }, ref _listTrouble, ref _listsRead);
@@ -124,7 +128,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
             }
             catch (OperationCanceledException)
             {
-                // The loop ends by itself.
+                // The loop condition handles cancellation.
             }
         }
     }
@@ -135,7 +139,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         while (!stopping.IsCancellationRequested)
         {
             var change = _leaderChanged.Next;
-            // A store that refuses at once is not asked as often as one that has news: it may be coming back, and has others to serve.
+            // After a failure, use the regular interval instead of the short delays, to spare a recovering store.
             var pause = ReadPeriod;
             try
             {
@@ -156,7 +160,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)
             {
-                // The loop ends by itself.
+                // The loop condition handles cancellation.
             }
 
             if (change.IsCompleted)
@@ -164,17 +168,20 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         }
     }
 
-    /// <summary>What a log of the past is good for does not decide whether the election is fine, nor whether the store is there.</summary>
+    /// <summary>
+    /// Applies the result of a history read. The history is informational, so it affects neither the status of the
+    /// election nor whether the store counts as available.
+    /// </summary>
     private void TakeHistory(Func<ElectionPicture, ElectionPicture> change)
     {
         bool isNews;
         lock (_gate)
         {
             _historyRead = true;
-            var before = _picture;
+            var before = _snapshot;
             var after = change(before) with { IsComplete = _seatSeen && _listsRead };
             isNews = IsNews(before, after) || after.HistoryTrouble != before.HistoryTrouble || !AreSame(before.History, after.History);
-            Volatile.Write(ref _picture, after);
+            Volatile.Write(ref _snapshot, after);
         }
 
         if (isNews)
@@ -182,8 +189,8 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
     }
 
     /// <summary>
-    /// What the page has to show at once. Ages, members and jobs wait for its next second: with many elections, each read of
-    /// which were told, all of them would be rendered and sent to every page as often as that goes.
+    /// Whether a change must be rendered immediately. Members and jobs wait for the next regular rendering: with many
+    /// elections, rendering after every read would resend the page at the maximum rate.
     /// </summary>
     private bool IsNews(ElectionPicture before, ElectionPicture after) =>
         after.Trouble != before.Trouble || after.IsComplete != before.IsComplete
@@ -195,7 +202,10 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         one.Count == other.Count
         && one.Zip(other).All(p => p.First with { Steps = p.Second.Steps } == p.Second && p.First.Steps.SequenceEqual(p.Second.Steps));
 
-    /// <summary>A node that was started again is one: its last life has not been heard since the new one joined.</summary>
+    /// <summary>
+    /// Removes the previous incarnations of restarted nodes, which are those with no heartbeat since the newest
+    /// incarnation joined.
+    /// </summary>
     private static IReadOnlyList<Member> WithoutFormerLives(IReadOnlyList<Member> members)
     {
         var joined = members.GroupBy(m => m.Id.NodeId, StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Max(m => m.Joined), StringComparer.Ordinal);
@@ -204,9 +214,9 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
 
     private TimeSpan UntilOverdue()
     {
-        if (Picture.Leader is null)
+        if (Snapshot.Leader is null)
             return LookAnew;
-        var left = Picture.LeaseLeft(clock);
+        var left = Snapshot.LeaseLeft(clock);
         return left <= TimeSpan.Zero ? Grace : left > LookAnew ? LookAnew : left + Grace;
     }
 
@@ -218,7 +228,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
             trouble = null;
             known = true;
             var now = clock.GetUtcNow();
-            var before = _picture;
+            var before = _snapshot;
             var isBack = _seatTrouble is null && _listTrouble is null;
             var after = change(before) with
             {
@@ -227,9 +237,9 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
                 Trouble = isBack ? null : before.Trouble,
             };
             if (before.Trouble is not null && isBack)
-                DashboardLog.StoreIsBack(logger, kind, election, (now - before.Trouble.Since).TotalSeconds);
+                PageLog.StoreRecovered(logger, kind, election, (now - before.Trouble.Since).TotalSeconds);
             isNews = IsNews(before, after);
-            Volatile.Write(ref _picture, after);
+            Volatile.Write(ref _snapshot, after);
         }
 
         if (isNews)
@@ -242,12 +252,12 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         lock (_gate)
         {
             trouble = StoreTrouble.Describe(kind, exception);
-            var before = _picture;
+            var before = _snapshot;
             if (before.Trouble is null)
-                DashboardLog.StoreIsAway(logger, kind, election, trouble);
+                PageLog.StoreUnavailable(logger, kind, election, trouble);
             var after = before with { Trouble = new StoreTrouble(before.Trouble?.Since ?? before.HeardAt ?? _startedAt, trouble) };
             isNews = IsNews(before, after);
-            Volatile.Write(ref _picture, after);
+            Volatile.Write(ref _snapshot, after);
         }
 
         if (isNews)
@@ -262,7 +272,7 @@ internal sealed class ElectionWatch(string election, string kind, TimeProvider c
         }
         catch (OperationCanceledException)
         {
-            // The loop ends by itself.
+            // The caller's loop condition handles cancellation.
         }
     }
 }

@@ -2,18 +2,25 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Whether a leader answered when it was called, by the dashboard's clock.</summary>
-/// <param name="Term">Its term.</param>
-/// <param name="AnsweredAt">When it was last called and answered.</param>
-/// <param name="HasLed">Whether it has said that it leads: then it is believed that it does not any more.</param>
-/// <param name="SilentSince">When it was first called in vain; null while it answers.</param>
+/// <summary>Whether a leader responds to the page's probes. Times are from the page's clock.</summary>
+/// <param name="Term">The term of the leader.</param>
+/// <param name="AnsweredAt">When the last successful probe was sent.</param>
+/// <param name="HasLed">
+/// Whether the node has confirmed that it is the leader. Only then does a later denial count as a failed probe.
+/// </param>
+/// <param name="SilentSince">When the first failed probe was sent, or null while the leader responds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaderLife(long Term, DateTimeOffset AnsweredAt, bool HasLed, DateTimeOffset? SilentSince)
 {
-    /// <summary>When it ceased to be at work, to half of a period in which it is called; null while it is.</summary>
+    /// <summary>
+    /// The estimated time at which the leader stopped, accurate to half a probe interval, or null while it responds.
+    /// </summary>
     public DateTimeOffset? EndedAt => SilentSince is { } silent ? AnsweredAt + (silent - AnsweredAt) / 2 : null;
 
-    /// <summary>After another call. Who never answered says nothing: it may be out of reach for the dashboard alone.</summary>
+    /// <summary>
+    /// Returns the state after another probe. Failures of a leader that has never responded are ignored, because it may
+    /// be unreachable only from the page.
+    /// </summary>
     internal static LeaderLife? After(LeaderLife? before, long term, DateTimeOffset sentAt, CallAnswer answer)
     {
         var known = before?.Term == term ? before : null;
@@ -24,15 +31,17 @@ public sealed record LeaderLife(long Term, DateTimeOffset AnsweredAt, bool HasLe
     }
 }
 
-/// <summary>What came of a call.</summary>
+/// <summary>The result of probing a node.</summary>
 internal enum CallAnswer
 {
-    /// <summary>Nothing, or nobody is there.</summary>
+    /// <summary>The node did not respond.</summary>
     None,
 
-    /// <summary>It leads.</summary>
+    /// <summary>The node is the leader.</summary>
     Leads,
 
-    /// <summary>It does not lead in the first of its elections.</summary>
+    /// <summary>
+    /// The node is not the leader of its first election, which is the only one that the probe covers.
+    /// </summary>
     Follows,
 }

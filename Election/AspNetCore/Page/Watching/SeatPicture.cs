@@ -1,6 +1,6 @@
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>How a sighting of the seat changes the picture.</summary>
+/// <summary>Applies lease observations to a snapshot and derives the state of the lease from it.</summary>
 internal static class SeatPicture
 {
     private static readonly TimeSpan Late = TimeSpan.FromMilliseconds(300);
@@ -23,14 +23,17 @@ internal static class SeatPicture
         };
     }
 
-    /// <summary>Whether the leader has let the time pass in which it renews, by more than what a busy machine needs.</summary>
-    public static bool MissesRenewal(this ElectionPicture picture, TimeProvider clock) =>
-        picture.RenewalsApart > TimeSpan.Zero && clock.GetElapsedTime(picture.RenewedAt) > picture.RenewalsApart * 1.2 + Late;
+    /// <summary>Whether a renewal is overdue by more than a busy machine would explain.</summary>
+    public static bool MissesRenewal(this ElectionPicture snapshot, TimeProvider clock) =>
+        snapshot.RenewalsApart > TimeSpan.Zero && clock.GetElapsedTime(snapshot.RenewedAt) > snapshot.RenewalsApart * 1.2 + Late;
 
-    /// <summary>How long the lease lasts still; below zero when it has run out.</summary>
-    public static TimeSpan LeaseLeft(this ElectionPicture picture, TimeProvider clock) => Left(picture.LeaseEndsAt, clock);
+    /// <summary>The remaining lease time, which is negative after the lease has expired.</summary>
+    public static TimeSpan LeaseLeft(this ElectionPicture snapshot, TimeProvider clock) => Left(snapshot.LeaseEndsAt, clock);
 
-    /// <summary>Who renews at all does so within half a lease; what took longer was trouble, and is no measure.</summary>
+    /// <summary>
+    /// The time since the last renewal, capped at half the lease duration. A healthy leader renews within that time, so
+    /// a longer interval indicates a fault and must not become the baseline.
+    /// </summary>
     private static TimeSpan Apart(ElectionPicture before, TimeProvider clock) =>
         clock.GetElapsedTime(before.RenewedAt) is var apart && apart < before.LeaseLength / 2 ? apart : before.LeaseLength / 2;
 
@@ -44,7 +47,7 @@ internal static class SeatPicture
         var now = clock.GetUtcNow();
         if (before.Leader is null)
             return new Vacancy(now, true, null, released);
-        // Who ceased to answer a while ago did not give the seat back just now.
+        // If the leader stopped responding earlier, the vacancy began then and not when the lease became free.
         if (before.Life is { EndedAt: { } ended } life && life.Term == before.Leader.Term)
             return new Vacancy(ended, false, before.Leader, released);
         var left = before.LeaseLeft(clock);

@@ -2,10 +2,12 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Nobody holds the seat.</summary>
-/// <param name="Since">Since when, by the dashboard's clock.</param>
-/// <param name="AtLeast">True when it was so at the dashboard's first look: it may have been so for longer.</param>
-/// <param name="Last">Who led before, as far as the dashboard saw.</param>
-/// <param name="Released">Whether the last leader gave the seat back, rather than fell silent.</param>
+/// <summary>A period in which no node holds the lease.</summary>
+/// <param name="Since">The start of the period, by the page's clock.</param>
+/// <param name="AtLeast">
+/// Whether the lease was already free at the page's first read, so the period may have started earlier.
+/// </param>
+/// <param name="Last">The previous leader, if the page observed one.</param>
+/// <param name="Released">Whether the previous leader released the lease instead of letting it expire.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Vacancy(DateTimeOffset Since, bool AtLeast, Leader? Last, bool Released);

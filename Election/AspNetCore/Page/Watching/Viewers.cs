@@ -2,7 +2,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Whether somebody looks at the page, or has a moment ago: a look counts for <paramref name="lasts"/>.</summary>
+/// <summary>Tracks whether the page has viewers. Each view counts as activity for <paramref name="lasts"/>.</summary>
 internal sealed class Viewers(TimeProvider clock, TimeSpan lasts)
 {
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(15);
@@ -16,7 +16,7 @@ internal sealed class Viewers(TimeProvider clock, TimeSpan lasts)
         _looks.Raise();
     }
 
-    /// <summary>Goes on at once while somebody looks.</summary>
+    /// <summary>Waits until the page has a viewer. Returns immediately if it already has one.</summary>
     public async Task UntilLookedAtAsync(CancellationToken stopping)
     {
         while (true)
@@ -28,7 +28,10 @@ internal sealed class Viewers(TimeProvider clock, TimeSpan lasts)
         }
     }
 
-    /// <summary>The pause before the store is asked again: this one while somebody looks, else a longer one that ends with the next look.</summary>
+    /// <summary>
+    /// Waits before the next store read: for <paramref name="pause"/> if the page has viewers, otherwise for a longer
+    /// interval that ends early on the next view.
+    /// </summary>
     public async Task PauseAsync(TimeSpan pause, CancellationToken stopping)
     {
         var look = _looks.Next;

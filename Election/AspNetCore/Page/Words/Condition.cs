@@ -2,25 +2,25 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Words;
 
-/// <summary>How an election is, from good to bad: the page's sentence speaks of the worst.</summary>
+/// <summary>The condition of an election, from best to worst. The status banner reports the worst one.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum Condition
 {
-    /// <summary>It has a leader and nothing is wrong.</summary>
+    /// <summary>The election has a leader and no warnings.</summary>
     Fine,
 
-    /// <summary>It has a leader, but something wants a look.</summary>
+    /// <summary>The election has a leader and at least one warning.</summary>
     Attention,
 
-    /// <summary>The dashboard has not looked at everything yet.</summary>
+    /// <summary>The page has not finished its first read.</summary>
     Looking,
 
-    /// <summary>No worker takes part.</summary>
+    /// <summary>No node has joined the election.</summary>
     Empty,
 
-    /// <summary>Nobody leads.</summary>
+    /// <summary>The election has no leader.</summary>
     Leaderless,
 
-    /// <summary>The store does not answer; what is known is old.</summary>
+    /// <summary>The store is unavailable, so the data is stale.</summary>
     Unreachable,
 }

@@ -1,6 +1,6 @@
 namespace AspireElection.Dashboard.Words;
 
-/// <summary>A condition as sign, word and icon: never as a colour alone.</summary>
+/// <summary>Maps a condition to a glyph, a label and an icon, so it is never conveyed by color alone.</summary>
 internal static class ConditionSign
 {
     public static string Glyph(Condition condition) => condition switch
@@ -14,23 +14,23 @@ internal static class ConditionSign
 
     public static string Word(Condition condition) => condition switch
     {
-        Condition.Fine => "fine",
-        Condition.Attention => "needs a look",
+        Condition.Fine => "healthy",
+        Condition.Attention => "warning",
         Condition.Leaderless => "no leader",
-        Condition.Unreachable => "store away",
+        Condition.Unreachable => "store unavailable",
         Condition.Empty => "no workers",
-        _ => "looking",
+        _ => "loading",
     };
 
-    /// <summary>What has been lasting since the verdict's moment.</summary>
+    /// <summary>The label in front of the condition's duration, as in <c>No leader for 5 s</c>.</summary>
     public static string Lasts(Condition condition) => condition switch
     {
-        Condition.Leaderless => "Without a leader",
-        Condition.Unreachable => "Without an answer",
-        _ => "Led without a change",
+        Condition.Leaderless => "No leader",
+        Condition.Unreachable => "Store unavailable",
+        _ => "No leader change",
     };
 
-    /// <summary>As style sheet and script know it.</summary>
+    /// <summary>The value of the <c>data-condition</c> attribute, which also names the icon file.</summary>
     public static string Name(Condition condition) => condition switch
     {
         Condition.Fine => "fine",

@@ -2,23 +2,25 @@ using System.Globalization;
 
 namespace AspireElection.Dashboard.Words;
 
-/// <summary>Times, durations and counts for people. All times are UTC, as in the event lines of the workers.</summary>
+/// <summary>
+/// Formats times, durations and counts for display. All times are UTC, like those in the workers' event lines.
+/// </summary>
 internal static class Texts
 {
     private const double LongestMilliseconds = 1e14;
 
-    /// <summary>The time of day, with the date where it is not today's.</summary>
+    /// <summary>Formats the time of day, with the date if it is not today.</summary>
     public static string Clock(DateTimeOffset when, DateTimeOffset now) =>
         when.UtcDateTime.ToString(when.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm:ss" : "d MMM HH:mm:ss", CultureInfo.InvariantCulture);
 
-    /// <summary>The time of day without seconds, with the date where it is not today's.</summary>
+    /// <summary>Formats the time of day without seconds, with the date if it is not today.</summary>
     public static string Minute(DateTimeOffset when, DateTimeOffset now) =>
         when.UtcDateTime.ToString(when.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm" : "d MMM HH:mm", CultureInfo.InvariantCulture);
 
     public static string Iso(DateTimeOffset when) =>
         when.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>Two units at most; below ten seconds one decimal.</summary>
+    /// <summary>Formats a duration with at most two units, and with one decimal below ten seconds.</summary>
     public static string Duration(TimeSpan duration) => duration switch
     {
         { Ticks: < 0 } => "0 s",
@@ -29,19 +31,19 @@ internal static class Texts
         _ => Invariant($"{duration.Days} d {duration.Hours} h"),
     };
 
-    /// <summary>The end of a term's number, in which terms differ: <c>…7527</c>.</summary>
+    /// <summary>Abbreviates a term to its last four digits, for example <c>…7527</c>.</summary>
     public static string Term(long term) => term < 10_000 ? Invariant($"{term}") : Invariant($"…{term % 10_000:0000}");
 
-    /// <summary>Whole seconds that are left, rounded up: <c>6 s</c>.</summary>
+    /// <summary>Formats a remaining time in whole seconds, rounded up, for example <c>6 s</c>.</summary>
     public static string Seconds(TimeSpan left) => Invariant($"{Math.Max(0, Math.Ceiling(left.TotalSeconds))} s");
 
-    /// <summary>How long ago; a moment in the future is another clock that is ahead, and counts as now.</summary>
+    /// <summary>Formats the age of a time. A future time indicates clock skew and is shown as <c>now</c>.</summary>
     public static string Ago(DateTimeOffset when, DateTimeOffset now) =>
         now - when is { TotalSeconds: >= 1 } age ? $"{Duration(TimeSpan.FromSeconds(Math.Floor(age.TotalSeconds)))} ago".Replace(".0 s", " s") : "now";
 
     /// <summary>
-    /// A duration that is given in milliseconds. It may come from the store or from a node: one that no time span can hold
-    /// must not keep the page from everybody.
+    /// Formats a duration given in milliseconds. The value may come from the store or a node, so it is clamped: an
+    /// overflow of <see cref="TimeSpan"/> would break the page for every user.
     /// </summary>
     public static string Milliseconds(double milliseconds) => milliseconds switch
     {
@@ -52,7 +54,7 @@ internal static class Texts
 
     public static string Count(int count, string one, string many) => Invariant($"{count} {(count == 1 ? one : many)}");
 
-    /// <summary>A number as attributes of HTML and SVG want it.</summary>
+    /// <summary>Formats a number for an HTML or SVG attribute.</summary>
     public static string Number(double value) => value.ToString("0.###", CultureInfo.InvariantCulture);
 
     private static string Invariant(FormattableString text) => FormattableString.Invariant(text);

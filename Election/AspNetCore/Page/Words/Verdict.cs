@@ -3,46 +3,46 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Words;
 
-/// <summary>Is it fine, and since when: of one election, in one sentence.</summary>
-/// <param name="Condition">How it is.</param>
-/// <param name="Sentence">For the page.</param>
-/// <param name="Title">For the tab: a sign, and a few words.</param>
-/// <param name="Since">Since when it is so; null when unknown.</param>
+/// <summary>The status of one or all elections, as shown in the status banner.</summary>
+/// <param name="Condition">The condition of the election.</param>
+/// <param name="Sentence">The headline of the banner.</param>
+/// <param name="Title">The title of the browser tab: a symbol and a few words.</param>
+/// <param name="Since">When the condition began, or null if unknown.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Verdict(Condition Condition, string Sentence, string Title, DateTimeOffset? Since)
 {
-    /// <summary>What comes next, up to how long that takes at most; null where nothing is awaited.</summary>
+    /// <summary>The text in front of the failover countdown, or null if no failover is expected.</summary>
     public string? Next { get; init; }
 
-    /// <summary>When that has come at the latest; null where it may never.</summary>
+    /// <summary>The latest time at which another node takes over, or null if none can.</summary>
     public DateTimeOffset? NextBy { get; init; }
 
     internal static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>The verdict on one election.</summary>
-    public static Verdict Of(ElectionPicture picture, TimeProvider clock)
+    /// <summary>Returns the status of one election.</summary>
+    public static Verdict Of(ElectionPicture snapshot, TimeProvider clock)
     {
         var now = clock.GetUtcNow();
-        var name = picture.Election;
-        if (picture.Trouble is { } trouble)
-            return Unreachable(picture, trouble, now);
-        if (!picture.IsComplete)
-            return new(Condition.Looking, $"Looking for {name} in {picture.Store}…", $"… {name}", null);
-        if (picture.IsUntouched)
-            return new(Condition.Empty, $"No worker takes part in {name} yet.", $"○ no workers · {name}", null);
-        if (picture.Leader is not { } leader)
-            return Leaderless(picture, now);
-        var overdue = -picture.LeaseLeft(clock);
-        return overdue > Grace ? Overdue(picture, leader, now - overdue, now)
-            : picture.SilentSince(leader) is { } silent ? Silent(picture, leader, silent + picture.LeaseLength, now - overdue, now)
-            : picture.MissesRenewal(clock) ? Doubted(picture, leader, "has missed a renewal", "Unless it renews, another leads in at most", now - overdue, now)
-            : Led(picture, leader, now);
+        var name = snapshot.Election;
+        if (snapshot.Trouble is { } trouble)
+            return Unreachable(snapshot, trouble, now);
+        if (!snapshot.IsComplete)
+            return new(Condition.Looking, $"Loading {name} from the {snapshot.Store} store…", $"… {name}", null);
+        if (snapshot.IsUntouched)
+            return new(Condition.Empty, $"No workers have joined {name} yet.", $"○ no workers · {name}", null);
+        if (snapshot.Leader is not { } leader)
+            return Leaderless(snapshot, now);
+        var overdue = -snapshot.LeaseLeft(clock);
+        return overdue > Grace ? Overdue(snapshot, leader, now - overdue, now)
+            : snapshot.SilentSince(leader) is { } silent ? Silent(snapshot, leader, silent + snapshot.LeaseLength, now - overdue, now)
+            : snapshot.MissesRenewal(clock) ? Doubted(snapshot, leader, "has missed a renewal", "Unless it renews, failover occurs within", now - overdue, now)
+            : Led(snapshot, leader, now);
     }
 
-    /// <summary>The verdict on all of them: that of the worst.</summary>
-    public static Verdict Of(IReadOnlyList<ElectionPicture> pictures, TimeProvider clock)
+    /// <summary>Returns the overall status of several elections, which is that of the worst one.</summary>
+    public static Verdict Of(IReadOnlyList<ElectionPicture> snapshots, TimeProvider clock)
     {
-        var all = pictures.Select(p => Of(p, clock)).ToList();
+        var all = snapshots.Select(p => Of(p, clock)).ToList();
         var worst = all.MaxBy(v => v.Condition)!;
         if (all.Count == 1)
             return worst;
@@ -50,56 +50,58 @@ public sealed record Verdict(Condition Condition, string Sentence, string Title,
         {
             var newest = all.Max(v => v.Since)!.Value;
             return new(Condition.Fine,
-                $"All is well: each of the {all.Count} elections has a leader, and none has changed since {Texts.Clock(newest, clock.GetUtcNow())} UTC.",
+                $"Healthy: all {all.Count} elections have a leader, with no leader change since {Texts.Clock(newest, clock.GetUtcNow())} UTC.",
                 $"✔ {all.Count} elections", newest);
         }
 
         var others = all.Count(v => v.Condition != Condition.Fine) - 1;
         return others == 0 ? worst : worst with
         {
-            Sentence = $"{worst.Sentence} {Texts.Count(others, "other election needs", "other elections need")} a look, too.",
+            Sentence = $"{worst.Sentence} {Texts.Count(others, "other election needs", "other elections need")} attention too.",
         };
     }
 
     /// <summary>
-    /// Who is silent has renewed before. Some stores tell of its seat until they take it away, so the end that they name moves on.
+    /// The status of a leader that does not respond to probes. Its last renewal preceded the failed probe, so its lease
+    /// expires by <paramref name="atMost"/>. That limit is needed because some stores keep reporting a later expiry
+    /// until they revoke the lease.
     /// </summary>
-    private static Verdict Silent(ElectionPicture picture, Leader leader, DateTimeOffset atMost, DateTimeOffset until, DateTimeOffset now) =>
-        now < atMost + Grace ? Doubted(picture, leader, "does not answer", "Another leads in at most", until < atMost ? until : atMost, now)
+    private static Verdict Silent(ElectionPicture snapshot, Leader leader, DateTimeOffset atMost, DateTimeOffset until, DateTimeOffset now) =>
+        now < atMost + Grace ? Doubted(snapshot, leader, "is not responding", "Failover occurs within", until < atMost ? until : atMost, now)
             : new(
                 Condition.Attention,
-                $"{leader.NodeId} leads {picture.Election} and renews its lease, but does not answer this page.",
-                $"▲ {leader.NodeId} does not answer · {picture.Election}",
+                $"{leader.NodeId}, the leader of {snapshot.Election}, is renewing its lease but not responding to this page.",
+                $"▲ {leader.NodeId} is not responding · {snapshot.Election}",
                 leader.Since);
 
-    private static Verdict Doubted(ElectionPicture picture, Leader leader, string trouble, string next, DateTimeOffset until, DateTimeOffset now) => new(
+    private static Verdict Doubted(ElectionPicture snapshot, Leader leader, string trouble, string next, DateTimeOffset until, DateTimeOffset now) => new(
         Condition.Attention,
-        $"{leader.NodeId}, which leads {picture.Election}, {trouble}.",
-        $"▲ {leader.NodeId} {trouble} · {picture.Election}",
-        picture.SilentSince(leader) ?? now)
+        $"{leader.NodeId}, the leader of {snapshot.Election}, {trouble}.",
+        $"▲ {leader.NodeId} {trouble} · {snapshot.Election}",
+        snapshot.SilentSince(leader) ?? now)
     {
-        Next = picture.HasOthers(leader, now) ? next : "Nobody else is here to lead",
-        NextBy = picture.HasOthers(leader, now) ? until : null,
+        Next = snapshot.HasOthers(leader, now) ? next : "No other candidate is available to take over",
+        NextBy = snapshot.HasOthers(leader, now) ? until : null,
     };
 
-    private static Verdict Led(ElectionPicture picture, Leader leader, DateTimeOffset now)
+    private static Verdict Led(ElectionPicture snapshot, Leader leader, DateTimeOffset now)
     {
-        var leads = $"{leader.NodeId} has led {picture.Election} since {Texts.Clock(leader.Since, now)} UTC";
-        return Flaws(picture, now) is { Length: > 0 } flaws
-            ? new(Condition.Attention, $"{leads}, but {flaws}.", $"▲ {leader.NodeId} leads · {picture.Election}", leader.Since)
-            : new(Condition.Fine, $"All is well: {leads}.", $"✔ {leader.NodeId} leads · {picture.Election}", leader.Since);
+        var leads = $"{leader.NodeId} has led {snapshot.Election} since {Texts.Clock(leader.Since, now)} UTC";
+        return Flaws(snapshot, now) is { Length: > 0 } flaws
+            ? new(Condition.Attention, $"{leads}, but {flaws}.", $"▲ {leader.NodeId} leads · {snapshot.Election}", leader.Since)
+            : new(Condition.Fine, $"Healthy: {leads}.", $"✔ {leader.NodeId} leads · {snapshot.Election}", leader.Since);
     }
 
-    private static string Flaws(ElectionPicture picture, DateTimeOffset now)
+    private static string Flaws(ElectionPicture snapshot, DateTimeOffset now)
     {
-        var failed = picture.Jobs.Where(j => j.State == "failed").Select(j => j.Job).ToList();
-        var silent = picture.Members.Where(m => picture.IsSilent(m, now)).Select(m => m.Id.NodeId)
-            // A node that was started again is here, although its last life is still on the list.
-            .Except(picture.Members.Where(m => !picture.IsSilent(m, now)).Select(m => m.Id.NodeId)).ToList();
+        var failed = snapshot.Jobs.Where(j => j.State == "failed").Select(j => j.Job).ToList();
+        var silent = snapshot.Members.Where(m => snapshot.IsSilent(m, now)).Select(m => m.Id.NodeId)
+            // A restarted node is responsive even if its previous incarnation is still listed.
+            .Except(snapshot.Members.Where(m => !snapshot.IsSilent(m, now)).Select(m => m.Id.NodeId)).ToList();
         string?[] flaws =
         [
             failed.Count == 0 ? null : $"the {(failed.Count == 1 ? "job" : "jobs")} {Listed(failed)} failed",
-            silent.Count == 0 ? null : $"{Listed(silent)} fell silent",
+            silent.Count == 0 ? null : $"{Listed(silent)} stopped sending heartbeats",
         ];
         return string.Join(" and ", flaws.Where(f => f is not null));
     }
@@ -110,38 +112,38 @@ public sealed record Verdict(Condition Condition, string Sentence, string Title,
         _ => $"{names[0]}, {names[1]} and {names.Count - 2} more",
     };
 
-    private static Verdict Overdue(ElectionPicture picture, Leader leader, DateTimeOffset ranOutAt, DateTimeOffset now)
+    private static Verdict Overdue(ElectionPicture snapshot, Leader leader, DateTimeOffset ranOutAt, DateTimeOffset now)
     {
-        var silentSince = picture.SilentSince(leader);
+        var silentSince = snapshot.SilentSince(leader);
         return new(
             Condition.Leaderless,
-            $"Nobody has led {picture.Election} since {Texts.Clock(silentSince ?? ranOutAt, now)} UTC: "
-                + (silentSince is null ? $"the lease of {leader.NodeId} ran out." : $"{leader.NodeId} does not answer."),
-            $"✖ no leader · {picture.Election}",
+            $"{snapshot.Election} has had no leader since {Texts.Clock(silentSince ?? ranOutAt, now)} UTC: "
+                + (silentSince is null ? $"the lease of {leader.NodeId} expired." : $"{leader.NodeId} is not responding."),
+            $"✖ no leader · {snapshot.Election}",
             silentSince ?? ranOutAt);
     }
 
-    private static Verdict Leaderless(ElectionPicture picture, DateTimeOffset now)
+    private static Verdict Leaderless(ElectionPicture snapshot, DateTimeOffset now)
     {
-        var vacancy = picture.Vacancy!;
+        var vacancy = snapshot.Vacancy!;
         var since = $"{(vacancy.AtLeast ? "at least " : "")}{Texts.Clock(vacancy.Since, now)} UTC";
-        var why = picture.IsDeserted(now) ? ": no worker is here."
+        var why = snapshot.IsDeserted(now) ? ": no workers are running."
             : vacancy.Last is not { } last ? "."
-            : vacancy.Released ? $": {last.NodeId} gave the seat back."
-            : $": {last.NodeId} was lost.";
-        return new(Condition.Leaderless, $"Nobody has led {picture.Election} since {since}{why}",
-            $"✖ no leader · {picture.Election}", vacancy.Since);
+            : vacancy.Released ? $": {last.NodeId} released the lease."
+            : $": {last.NodeId} lost the lease.";
+        return new(Condition.Leaderless, $"{snapshot.Election} has had no leader since {since}{why}",
+            $"✖ no leader · {snapshot.Election}", vacancy.Since);
     }
 
-    private static Verdict Unreachable(ElectionPicture picture, StoreTrouble trouble, DateTimeOffset now)
+    private static Verdict Unreachable(ElectionPicture snapshot, StoreTrouble trouble, DateTimeOffset now)
     {
         var since = Texts.Clock(trouble.Since, now);
         return new(
             Condition.Unreachable,
-            picture.HeardAt is null
-                ? $"This page cannot see who leads {picture.Election}: its store ({picture.Store}) has not answered since the page's server started at {since} UTC."
-                : $"This page cannot see who leads {picture.Election}: its store ({picture.Store}) has not answered since {since} UTC.",
-            $"? {picture.Store} is away · {picture.Election}",
+            snapshot.HeardAt is null
+                ? $"The leader of {snapshot.Election} is unknown: the {snapshot.Store} store has been unavailable since the election page started at {since} UTC."
+                : $"The leader of {snapshot.Election} is unknown: the {snapshot.Store} store has been unavailable since {since} UTC.",
+            $"? {snapshot.Store} unavailable · {snapshot.Election}",
             trouble.Since);
     }
 }

@@ -3,8 +3,8 @@ using AspireElection.History;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Elections as a dashboard sees them at 14:10 of <see cref="FixedClock"/>.</summary>
-internal static class Pictures
+/// <summary>Creates election snapshots and transitions for the time of <see cref="FixedClock"/>.</summary>
+internal static class Snapshots
 {
     public static ElectionPicture Led(string node, long term, string since, params Transition[] history) => new("e", "memory")
     {
