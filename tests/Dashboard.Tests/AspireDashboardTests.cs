@@ -30,6 +30,8 @@ public sealed class AspireDashboardTests(AspireRun run)
         // of the screenshot.
         await page.GotoAsync(run.AddressOf("/?resource=dashboard"));
         await AspireRun.Expect(page.GetByText("leader, term").First).ToBeVisibleAsync();
+        if (!Screenshot.IsWanted) return;
+        await AspireRun.Expect(page.GetByRole(AriaRole.Columnheader, new() { Name = "Source" })).ToBeHiddenAsync();
         await AspireRun.TakePictureAsync(page, "aspire-resources", width: 674, height: 460);
     }
 

@@ -17,7 +17,9 @@ public sealed class AspireRun : IAsyncLifetime
     private Uri dashboard = null!;
     private Uri worker = null!;
 
-    /// <summary>xUnit fails the tests of a fixture that throws a skip, so it is rethrown when a test uses the fixture.</summary>
+    /// <summary>
+    /// xUnit fails the tests of a fixture that throws a skip, so it is rethrown when a test uses the fixture.
+    /// </summary>
     private SkipException? skip;
 
     /// <summary>The login link, with its token.</summary>

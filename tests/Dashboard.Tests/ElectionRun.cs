@@ -13,7 +13,9 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     private RunningTopology? topology;
     private Chromium? chromium;
 
-    /// <summary>xUnit fails the tests of a fixture that throws a skip, so it is rethrown when a test uses the fixture.</summary>
+    /// <summary>
+    /// xUnit fails the tests of a fixture that throws a skip, so it is rethrown when a test uses the fixture.
+    /// </summary>
     private SkipException? skip;
 
     internal string Store => store;
@@ -118,7 +120,7 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     }
 }
 
-/// <summary>On a busy machine a stall would outlast a short lease and replace the leader in the middle of a test.</summary>
+/// <summary>On a busy machine a stall would outlast a short lease and replace the leader during a test.</summary>
 public sealed class RedisRun() : ElectionRun("redis", TimingBounds.Enforced ? "2s" : "10s");
 
 /// <summary>For tests that wait for the lease to expire.</summary>

@@ -44,7 +44,6 @@ public sealed class PageForEverybodyTests(RedisRun run, ITestOutputHelper output
         await AspireRun.Expect(tests).ToBeInViewportAsync(new() { Ratio = 1 });
         await AspireRun.Expect(page.Page.Locator("h1")).ToBeInViewportAsync(new() { Ratio = 1 });
         await AspireRun.Expect(tests).ToContainTextAsync(admin ? "Kill process" : "open the dashboard-admin: link");
-        await Screenshot.TakeAsync(page.Page, $"TMP-{width}-{admin}", height);
         page.AssertNothingWentWrong();
     }
 

@@ -2,7 +2,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Tracks whether the page has viewers. Each view counts as activity for <paramref name="lasts"/>.</summary>
+/// <summary>Tracks whether the page has viewers. Each view counts for <paramref name="lasts"/>.</summary>
 internal sealed class Viewers(TimeProvider clock, TimeSpan lasts)
 {
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(15);
@@ -29,8 +29,8 @@ internal sealed class Viewers(TimeProvider clock, TimeSpan lasts)
     }
 
     /// <summary>
-    /// Waits before the next store read: for <paramref name="pause"/> if the page has viewers, otherwise for a longer
-    /// interval that ends early on the next view.
+    /// Delays the next store read: for <paramref name="pause"/> if the page has viewers, otherwise for a
+    /// longer interval that ends early on the next view.
     /// </summary>
     public async Task PauseAsync(TimeSpan pause, CancellationToken stopping)
     {

@@ -63,7 +63,7 @@ public sealed record Verdict(Condition Condition, string Sentence, string Title,
 
     /// <summary>
     /// The status of a leader that does not respond to probes. Its last renewal preceded the failed probe, so its lease
-    /// expires by <paramref name="atMost"/>. That limit is needed because some stores keep reporting a later expiry
+    /// expires by <paramref name="atMost"/>. The limit matters because some stores keep reporting a later expiry
     /// until they revoke the lease.
     /// </summary>
     private static Verdict Silent(ElectionPicture snapshot, Leader leader, DateTimeOffset atMost, DateTimeOffset until, DateTimeOffset now) =>
