@@ -9,11 +9,11 @@ namespace AspireElection.AppHost;
 /// Prints the address of each project and the login links when the resources are running. With <c>--open</c>, it also
 /// opens the Aspire dashboard and the election page in a browser.
 /// </summary>
-internal sealed class AddressLines(ResourceNotificationService notifications, IConfiguration configuration, AdminAccess admin, bool open)
+internal sealed class AddressLines(ResourceNotificationService notifications, IConfiguration configuration, AdminAccess admin, bool openBrowser)
     : EarlyService
 {
-    private const string Aspire = "aspire-dashboard";
-    private const string Election = "dashboard";
+    private const string AspireDashboardResource = "aspire-dashboard";
+    private const string ElectionPageResource = "dashboard";
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -26,21 +26,21 @@ internal sealed class AddressLines(ResourceNotificationService notifications, IC
             var name = change.Resource.Name;
             if (printed.Add(name))
             {
-                Console.WriteLine($"{(name == Aspire ? "aspire" : name)}: {address}");
-                if (name == Election)
+                Console.WriteLine($"{(name == AspireDashboardResource ? "aspire" : name)}: {address}");
+                if (name == ElectionPageResource)
                     Console.WriteLine($"dashboard-admin: {address}/admin?token={Uri.EscapeDataString(admin.PageToken)}");
             }
 
             // Open the read-only election page, not the admin link: anyone who can list this machine's processes could
             // read the token from the browser's command line.
-            if (open && name is Aspire or Election && change.Snapshot.HealthStatus == HealthStatus.Healthy && !opened.ContainsKey(name))
+            if (openBrowser && name is AspireDashboardResource or ElectionPageResource && change.Snapshot.HealthStatus == HealthStatus.Healthy && !opened.ContainsKey(name))
                 opened[name] = Browser.OpenAsync(new Uri(address), stoppingToken);
         }
     }
 
     private string? AddressOf(IResource resource) => resource switch
     {
-        { Name: Aspire } => LoginLink(),
+        { Name: AspireDashboardResource } => LoginLink(),
         ProjectResource project => $"http://127.0.0.1:{project.GetEndpoint("http").Port}",
         _ => null,
     };
@@ -54,6 +54,6 @@ internal sealed class AddressLines(ResourceNotificationService notifications, IC
 
 internal static class AddressLinesExtensions
 {
-    public static void PrintAddresses(this IDistributedApplicationBuilder builder, AdminAccess admin, bool open) =>
-        builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<AddressLines>(services, admin, open));
+    public static void PrintAddresses(this IDistributedApplicationBuilder builder, AdminAccess admin, bool openBrowser) =>
+        builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<AddressLines>(services, admin, openBrowser));
 }

@@ -14,12 +14,12 @@ internal sealed class AdminAccess
 
     public AdminAccess(IDistributedApplicationBuilder builder)
     {
-        WorkersToken = Given(WorkersVariable);
-        PageToken = Given(PageVariable);
+        WorkersToken = GetOrCreateToken(WorkersVariable);
+        PageToken = GetOrCreateToken(PageVariable);
         WorkersParameter = builder.AddParameter("admin-token", WorkersToken, secret: true);
         PageParameter = builder.AddParameter("dashboard-admin-token", PageToken, secret: true);
 
-        string Given(string name) => builder.Configuration[name] is { Length: > 0 } token ? token : RandomNumberGenerator.GetHexString(32, lowercase: true);
+        string GetOrCreateToken(string name) => builder.Configuration[name] is { Length: > 0 } token ? token : RandomNumberGenerator.GetHexString(32, lowercase: true);
     }
 
     public string WorkersToken { get; }

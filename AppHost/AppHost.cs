@@ -11,28 +11,28 @@ if (!TopologyOptions.TryParse(args, Console.Error, out var options)) return 2;
 
 try
 {
-    ProxyBypass.PassOn();
-    var builder = DistributedApplication.CreateBuilder(options.PassedOn);
+    ProxyBypass.Apply();
+    var builder = DistributedApplication.CreateBuilder(options.AspireArguments);
     if (builder.ExecutionContext.IsPublishMode) return await builder.PublishAsync(options);
 
-    builder.RefuseWrongSettings();
+    builder.ValidateInheritedSettings();
     builder.UseFreeDashboardPorts();
-    builder.EndAfterProcesses();
+    builder.WaitForProcessesOnShutdown();
 
     var store = await builder.AddStoreAsync(options);
     var admin = new AdminAccess(builder);
 
     var worker = builder.AddProject<Projects.Workers>("worker", launchProfileName: null)
-        .AsBuilt()
+        .WithPrebuiltAssembly()
         .WithHttpEndpoint(port: builder.FixedOrFreePort("worker", 5081))
         .WithHttpHealthCheck("/health")
         .WithReplicas(options.Replicas)
         .WithStore(store)
         .WithElection(election: null, admin.WorkersParameter, admin.WorkersToken)
-        .WithPromptTelemetry();
+        .WithoutTelemetryRetries();
 
     builder.AddProject<Projects.Dashboard>("dashboard", launchProfileName: null)
-        .AsBuilt()
+        .WithPrebuiltAssembly()
         .WithHttpEndpoint(port: builder.FixedOrFreePort("dashboard", 5080))
         .WithHttpHealthCheck("/health")
         .WithUrlForEndpoint("http", url => url.DisplayText = "Election")
@@ -41,18 +41,18 @@ try
         .WithEnvironment(AdminAccess.WorkersVariable, admin.WorkersParameter)
         .WithEnvironment(AdminAccess.PageVariable, admin.PageParameter)
         .WithAspireLinks()
-        .WithPromptTelemetry();
+        .WithoutTelemetryRetries();
 
     builder.PrintAddresses(admin, options.Open);
-    builder.TellUnhealthy(store);
-    builder.RestartExited(worker);
+    builder.ReportUnhealthyServers(store);
+    builder.RestartOnExit(worker);
 
     await using var app = builder.Build();
     await app.RunAsync();
     return 0;
 }
-catch (DistributedApplicationException problem)
+catch (DistributedApplicationException exception)
 {
-    Console.Error.WriteLine(problem.Message);
+    Console.Error.WriteLine(exception.Message);
     return 2;
 }

@@ -8,18 +8,18 @@ internal static class Browser
 {
     public static async Task OpenAsync(Uri page, CancellationToken cancellation)
     {
-        await Listening.WaitAsync(page, cancellation);
+        await TcpProbe.WaitUntilListeningAsync(page, cancellation);
         try
         {
-            using var opener = Process.Start(Opener(page.AbsoluteUri));
+            using var opener = Process.Start(CreateStartInfo(page.AbsoluteUri));
         }
-        catch (Win32Exception problem)
+        catch (Win32Exception exception)
         {
-            Console.WriteLine($"--open: could not open {page.GetLeftPart(UriPartial.Path)}: {problem.Message}");
+            Console.WriteLine($"--open: could not open {page.GetLeftPart(UriPartial.Path)}: {exception.Message}");
         }
     }
 
-    private static ProcessStartInfo Opener(string page) =>
+    private static ProcessStartInfo CreateStartInfo(string page) =>
         OperatingSystem.IsWindows() ? new ProcessStartInfo(page) { UseShellExecute = true }
         : new ProcessStartInfo(OperatingSystem.IsMacOS() ? "open" : "xdg-open", [page])
         {

@@ -18,23 +18,23 @@ internal static class BuiltProgram
     /// Aspire still uses <c>dotnet run</c> if the assembly is missing or older than its sources. An IDE and <c>dotnet
     /// watch</c> launch projects themselves.
     /// </remarks>
-    public static IResourceBuilder<ProjectResource> AsBuilt(this IResourceBuilder<ProjectResource> project)
+    public static IResourceBuilder<ProjectResource> WithPrebuiltAssembly(this IResourceBuilder<ProjectResource> project)
     {
         var configuration = project.ApplicationBuilder.Configuration;
         if (configuration["DOTNET_WATCH"] is "1" or "true" || !string.IsNullOrEmpty(configuration["DEBUG_SESSION_PORT"])) return project;
 
         // The build output has one folder per project, with one subfolder per configuration.
-        var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
-        var outputs = own.Parent!.Parent!.FullName;
-        var source = project.Resource.GetProjectMetadata().ProjectPath;
-        var name = Path.GetFileNameWithoutExtension(source);
-        var program = Path.Combine(outputs, name, own.Name, $"{name}.dll");
-        var stamp = Path.Combine(outputs, "AppHost", own.Name, BuildStamp);
+        var outputFolder = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
+        var outputRoot = outputFolder.Parent!.Parent!.FullName;
+        var projectPath = project.Resource.GetProjectMetadata().ProjectPath;
+        var name = Path.GetFileNameWithoutExtension(projectPath);
+        var assemblyPath = Path.Combine(outputRoot, name, outputFolder.Name, $"{name}.dll");
+        var stamp = Path.Combine(outputRoot, "AppHost", outputFolder.Name, BuildStamp);
 #pragma warning disable ASPIREEXTENSION001 // Experimental API. Without arguments, the project starts as usual.
         return project.WithLaunchToolArgs(
             start =>
             {
-                if (File.Exists(program) && IsUnchanged(source, File.GetLastWriteTimeUtc(stamp))) start.Args.Add(program);
+                if (File.Exists(assemblyPath) && IsUnchanged(projectPath, File.GetLastWriteTimeUtc(stamp))) start.Args.Add(assemblyPath);
             },
             showInCommandLine: false);
 #pragma warning restore ASPIREEXTENSION001

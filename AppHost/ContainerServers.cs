@@ -20,20 +20,20 @@ internal static class ContainerServers
         var before = builder.Resources.ToList();
         List<IResourceBuilder<IResourceWithConnectionString>> servers = [builder.AddRedis("redis"), builder.AddPostgres("postgres")];
         if (store == "etcd") servers.Add(builder.AddEtcdContainer());
-        var trials = servers.ConvertAll(TrialOf);
+        var probes = servers.ConvertAll(GetProbeArguments);
 
-        var chosen = s_engineSettings.Select(name => builder.Configuration[name]).FirstOrDefault(engine => !string.IsNullOrEmpty(engine));
-        string[] names = chosen is null ? ["docker", "podman"] : [chosen];
+        var configuredEngine = s_engineSettings.Select(name => builder.Configuration[name]).FirstOrDefault(engine => !string.IsNullOrEmpty(engine));
+        string[] names = configuredEngine is null ? ["docker", "podman"] : [configuredEngine];
         var problems = new List<string>();
         foreach (var engine in names.Select(name => new ContainerEngine(name)))
         {
-            if (await engine.TryAsync(trials, Console.Out) is not { } problem)
+            if (await engine.ProbeAsync(probes, Console.Out) is not { } problem)
             {
                 builder.Configuration[EngineSetting] = engine.Name;
                 return (servers, $"{engine.Name} is available");
             }
 
-            if (engine.IsInstalled || chosen is not null) problems.Add(problem);
+            if (engine.IsInstalled || configuredEngine is not null) problems.Add(problem);
         }
 
         // Remove the containers again, or Aspire would wait for a container engine.
@@ -44,7 +44,7 @@ internal static class ContainerServers
     /// <summary>
     /// Returns the image and the arguments that print the server's version. The etcd image has no entry point.
     /// </summary>
-    private static string[] TrialOf(IResourceBuilder<IResourceWithConnectionString> server)
+    private static string[] GetProbeArguments(IResourceBuilder<IResourceWithConnectionString> server)
     {
         var image = server.Resource.TryGetContainerImageName(out var name) ? name : "";
         return server.Resource is EtcdContainer ? [image, EtcdContainer.Program, "--version"] : [image, "--version"];

@@ -21,7 +21,7 @@ internal static class ElectionStoreExtensions
 {
     public static async Task<ElectionStore> AddStoreAsync(this IDistributedApplicationBuilder builder, TopologyOptions options)
     {
-        if (options.Store == "file") return FileStore(builder);
+        if (options.Store == "file") return AddFileStore(builder);
         if (options.Store == "quorum") return new ElectionStore("quorum", [], Folder: null) { Quorum = QuorumPeers.Add(builder, options.Replicas) };
 
         var reason = "--servers local was specified";
@@ -42,14 +42,14 @@ internal static class ElectionStoreExtensions
         if (servers is not null) return new ElectionStore(options.Store, servers, Folder: null);
         if (options.Servers == "local") throw new DistributedApplicationException($"--servers local: {missing}");
         Console.WriteLine($"{options.Store}: not started, because {reason}, and {missing}; using the file store instead");
-        return FileStore(builder);
+        return AddFileStore(builder);
     }
 
     public static IResourceBuilder<ProjectResource> WithStore(this IResourceBuilder<ProjectResource> project, ElectionStore store)
     {
         project.WithEnvironment("ELECTION_STORE", store.Name);
         if (store.Folder is not null) project.WithEnvironment("LOCK_DIR", store.Folder);
-        store.Quorum?.Tell(project);
+        store.Quorum?.ApplyTo(project);
         foreach (var server in store.Servers)
         {
             project.WithReference(server).WaitFor(server);
@@ -58,7 +58,7 @@ internal static class ElectionStoreExtensions
         return project;
     }
 
-    private static ElectionStore FileStore(IDistributedApplicationBuilder builder)
+    private static ElectionStore AddFileStore(IDistributedApplicationBuilder builder)
     {
         var folder = TemporaryFolder.Add(builder, "locks");
         Console.WriteLine($"The file store keeps its leases in {folder}");

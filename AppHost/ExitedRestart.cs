@@ -19,15 +19,15 @@ internal sealed partial class ExitedRestart(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var seen = new ConcurrentDictionary<string, (string State, int Changes)>();
+        var lastStates = new ConcurrentDictionary<string, (string State, int Changes)>();
         var restarts = new List<Task>();
         await foreach (var change in notifications.WatchAsync(stoppingToken))
         {
             if (change.Resource != resource || change.Snapshot.State?.Text is not { } state) continue;
-            var previous = seen.GetValueOrDefault(change.ResourceId);
+            var previous = lastStates.GetValueOrDefault(change.ResourceId);
             if (previous.State == state) continue;
             var changes = previous.Changes + 1;
-            seen[change.ResourceId] = (state, changes);
+            lastStates[change.ResourceId] = (state, changes);
 
             // Restart only on a transition from running or starting, so that several terminal states after one exit
             // cause one restart.
@@ -36,7 +36,7 @@ internal sealed partial class ExitedRestart(
             {
                 restarts.RemoveAll(r => r.IsCompleted);
                 // Any state change during the delay, such as a manual start or stop, cancels the restart.
-                restarts.Add(RestartAsync(change.ResourceId, change.Snapshot.ExitCode, () => seen[change.ResourceId].Changes == changes, stoppingToken));
+                restarts.Add(RestartAsync(change.ResourceId, change.Snapshot.ExitCode, () => lastStates[change.ResourceId].Changes == changes, stoppingToken));
             }
         }
     }
@@ -59,7 +59,7 @@ internal sealed partial class ExitedRestart(
 
 internal static class ExitedRestartExtensions
 {
-    public static void RestartExited(this IDistributedApplicationBuilder builder, IResourceBuilder<IResource> resource) =>
+    public static void RestartOnExit(this IDistributedApplicationBuilder builder, IResourceBuilder<IResource> resource) =>
         builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<ExitedRestart>(
             services, resource.Resource, TimeProvider.System));
 }

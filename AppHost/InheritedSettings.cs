@@ -20,17 +20,17 @@ internal static class InheritedSettings
     /// <summary>
     /// Throws an exception with one line per invalid setting, using the same messages as the workers.
     /// </summary>
-    public static void RefuseWrongSettings(this IDistributedApplicationBuilder builder)
+    public static void ValidateInheritedSettings(this IDistributedApplicationBuilder builder)
     {
         // An empty variable counts as unset.
-        var given = s_durations.Concat(s_tokens)
+        var configured = s_durations.Concat(s_tokens)
             .Select(name => (Name: name, Value: builder.Configuration[name]))
             .Where(setting => !string.IsNullOrEmpty(setting.Value));
-        var problems = given.Select(setting => Problem(setting.Name, setting.Value!)).OfType<string>().ToList();
-        if (problems.Count > 0) throw new DistributedApplicationException(string.Join(Environment.NewLine, problems));
+        var errors = configured.Select(setting => GetError(setting.Name, setting.Value!)).OfType<string>().ToList();
+        if (errors.Count > 0) throw new DistributedApplicationException(string.Join(Environment.NewLine, errors));
     }
 
-    private static string? Problem(string name, string value) => s_tokens.Contains(name)
-        ? AdminTokenRule.Problem(name, value, name == AdminAccess.WorkersVariable)
+    private static string? GetError(string name, string value) => s_tokens.Contains(name)
+        ? AdminTokenRule.Validate(name, value, name == AdminAccess.WorkersVariable)
         : DurationText.Parse(value) is null ? $"{name} is '{value.ReplaceLineEndings(" ")}'; allowed: {DurationText.Allowed}" : null;
 }

@@ -39,7 +39,7 @@ internal static class LocalServers
             .WithArgs(server.Arguments)
             .WithEnvironment(context =>
             {
-                foreach (var (name, value) in server.Variables)
+                foreach (var (name, value) in server.EnvironmentVariables)
                 {
                     context.EnvironmentVariables[name] = name == "SERVER_PASSWORD" ? password.Resource : value;
                 }

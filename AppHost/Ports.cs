@@ -13,8 +13,8 @@ internal static class Ports
     /// <summary>Returns the port for a resource. Tests run in parallel, so they always get a free port.</summary>
     public static int FixedOrFreePort(this IDistributedApplicationBuilder builder, string resource, int preferred)
     {
-        if (IsRandom(builder)) return LoopbackPort.Free();
-        var port = PortClaim.TryTake(preferred, ServerCache.Folder) ? LoopbackPort.PreferredOrFree(preferred) : LoopbackPort.Free();
+        if (UsesRandomPorts(builder)) return LoopbackPort.Free();
+        var port = PortClaim.TryReserve(preferred, ServerCache.Folder) ? LoopbackPort.PreferredOrFree(preferred) : LoopbackPort.Free();
         if (port != preferred) Console.WriteLine($"Port {preferred} for {resource} is in use; using {port} instead");
         return port;
     }
@@ -25,15 +25,15 @@ internal static class Ports
     /// </summary>
     public static void UseFreeDashboardPorts(this IDistributedApplicationBuilder builder)
     {
-        if (IsRandom(builder)) return;
+        if (UsesRandomPorts(builder)) return;
         builder.Configuration["ASPIRE_ALLOW_UNSECURED_TRANSPORT"] ??= "true";
         foreach (var name in s_dashboardAddresses)
         {
-            if (Uri.TryCreate(builder.Configuration[name], UriKind.Absolute, out var wanted))
+            if (Uri.TryCreate(builder.Configuration[name], UriKind.Absolute, out var configured))
             {
-                var port = builder.FixedOrFreePort("aspire", wanted.Port);
-                if (port == wanted.Port) continue;
-                builder.Configuration[name] = $"{wanted.Scheme}://{wanted.Host}:{port}";
+                var port = builder.FixedOrFreePort("aspire", configured.Port);
+                if (port == configured.Port) continue;
+                builder.Configuration[name] = $"{configured.Scheme}://{configured.Host}:{port}";
             }
             else
             {
@@ -43,8 +43,8 @@ internal static class Ports
     }
 
     /// <summary>Returns whether the Aspire dashboard runs. It does not under Aspire's testing builder.</summary>
-    public static bool HasDashboard(this IDistributedApplicationBuilder builder) => !IsRandom(builder);
+    public static bool HasAspireDashboard(this IDistributedApplicationBuilder builder) => !UsesRandomPorts(builder);
 
-    private static bool IsRandom(IDistributedApplicationBuilder builder) =>
+    private static bool UsesRandomPorts(IDistributedApplicationBuilder builder) =>
         string.Equals(builder.Configuration["DcpPublisher:RandomizePorts"], "true", StringComparison.OrdinalIgnoreCase);
 }

@@ -14,62 +14,62 @@ internal sealed class ServerHealthCheck(LocalServer server) : IHealthCheck
     /// How long one check retries. Aspire repeats a failed check only after a second or more, which would delay the
     /// workers.
     /// </summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan s_retryTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(50);
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var watch = Stopwatch.StartNew();
-        var answer = await AskAsync(cancellationToken);
-        while (answer.Status != HealthStatus.Healthy && watch.Elapsed < s_patience)
+        var result = await ProbeAsync(cancellationToken);
+        while (result.Status != HealthStatus.Healthy && watch.Elapsed < s_retryTimeout)
         {
-            await Task.Delay(s_pause, cancellationToken);
-            answer = await AskAsync(cancellationToken);
+            await Task.Delay(s_retryInterval, cancellationToken);
+            result = await ProbeAsync(cancellationToken);
         }
 
-        return answer;
+        return result;
     }
 
-    private async Task<HealthCheckResult> AskAsync(CancellationToken cancellationToken)
+    private async Task<HealthCheckResult> ProbeAsync(CancellationToken cancellationToken)
     {
         try
         {
             await (server.Kind switch
             {
-                "redis" => AskRedisAsync(cancellationToken),
-                "etcd" => AskEtcdAsync(cancellationToken),
-                _ => AskPostgresAsync(cancellationToken),
+                "redis" => ProbeRedisAsync(cancellationToken),
+                "etcd" => ProbeEtcdAsync(cancellationToken),
+                _ => ProbePostgresAsync(cancellationToken),
             });
             return HealthCheckResult.Healthy();
         }
-        catch (Exception problem) when (problem is SocketException or IOException or NpgsqlException or HttpRequestException)
+        catch (Exception exception) when (exception is SocketException or IOException or NpgsqlException or HttpRequestException)
         {
-            return HealthCheckResult.Unhealthy(problem.Message);
+            return HealthCheckResult.Unhealthy(exception.Message);
         }
     }
 
     /// <summary>Queries etcd's health endpoint, which returns 503 until etcd has a leader.</summary>
-    private async Task AskEtcdAsync(CancellationToken cancellationToken)
+    private async Task ProbeEtcdAsync(CancellationToken cancellationToken)
     {
         // A proxy from the environment cannot reach this machine's loopback address.
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         await client.GetStringAsync(new Uri($"{server.ConnectionString}/health"), cancellationToken);
     }
 
-    private async Task AskPostgresAsync(CancellationToken cancellationToken)
+    private async Task ProbePostgresAsync(CancellationToken cancellationToken)
     {
         await using var connection = new NpgsqlConnection(server.ConnectionString + ";Pooling=false");
         await connection.OpenAsync(cancellationToken);
     }
 
-    private async Task AskRedisAsync(CancellationToken cancellationToken)
+    private async Task ProbeRedisAsync(CancellationToken cancellationToken)
     {
         using var client = new TcpClient();
         await client.ConnectAsync("127.0.0.1", server.Port, cancellationToken);
         await using var stream = client.GetStream();
         await stream.WriteAsync(Encoding.ASCII.GetBytes($"AUTH {server.Password}\r\nPING\r\n"), cancellationToken);
         using var reader = new StreamReader(stream, Encoding.ASCII);
-        var answers = (await reader.ReadLineAsync(cancellationToken), await reader.ReadLineAsync(cancellationToken));
-        if (answers != ("+OK", "+PONG")) throw new IOException($"Unexpected response from Redis: {answers}");
+        var responses = (await reader.ReadLineAsync(cancellationToken), await reader.ReadLineAsync(cancellationToken));
+        if (responses != ("+OK", "+PONG")) throw new IOException($"Unexpected response from Redis: {responses}");
     }
 }

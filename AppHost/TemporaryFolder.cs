@@ -31,7 +31,7 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
         {
             Directory.Delete(path, recursive: true);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             // A worker that briefly outlives the application may still write here. The system cleans up its temporary
             // folder eventually.

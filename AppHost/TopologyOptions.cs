@@ -18,7 +18,7 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
         """;
 
     private const string OpenFlag = "--open";
-    private const int MostReplicas = 100;
+    private const int MaxReplicas = 100;
 
     /// <summary>Whether to open the election page and the Aspire dashboard in a browser.</summary>
     public bool Open { get; private init; }
@@ -27,45 +27,45 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
     /// The arguments for Aspire. They exclude <c>--open</c>, because Aspire reads every flag as a setting and would use
     /// the next argument as its value.
     /// </summary>
-    public string[] PassedOn { get; private init; } = [];
+    public string[] AspireArguments { get; private init; } = [];
 
     /// <summary>Parses the flags. If any value is invalid, writes one line per error and returns false.</summary>
     public static bool TryParse(IReadOnlyList<string> args, TextWriter errors, [NotNullWhen(true)] out TopologyOptions? options)
     {
-        var wrong = new List<string>();
+        var problems = new List<string>();
         var store = Read("--store", "redis", "redis, postgres, etcd, file or quorum");
-        var replicas = Read("--replicas", "3", $"a number from 1 to {MostReplicas}");
+        var replicas = Read("--replicas", "3", $"a number from 1 to {MaxReplicas}");
         var servers = Read("--servers", "auto", "auto, containers or local");
         if (store is not (null or "redis" or "postgres" or "etcd" or "file" or "quorum"))
         {
-            wrong.Add($"--store {store}: invalid value; allowed: redis, postgres, etcd, file or quorum");
+            problems.Add($"--store {store}: invalid value; allowed: redis, postgres, etcd, file or quorum");
         }
 
         var count = 0;
         if (replicas is not null
-            && !(int.TryParse(replicas, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= MostReplicas))
+            && !(int.TryParse(replicas, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= MaxReplicas))
         {
-            wrong.Add($"--replicas {replicas}: invalid value; allowed: a number from 1 to {MostReplicas}");
+            problems.Add($"--replicas {replicas}: invalid value; allowed: a number from 1 to {MaxReplicas}");
         }
 
         if (servers is not (null or "auto" or "containers" or "local"))
         {
-            wrong.Add($"--servers {servers}: invalid value; allowed: auto, containers or local");
+            problems.Add($"--servers {servers}: invalid value; allowed: auto, containers or local");
         }
 
-        string[] passedOn = [.. args.Where(a => a != OpenFlag)];
-        wrong.AddRange(Unreadable(passedOn).Select(a => $"{a}: a flag with a value needs two dashes; use -{a}"));
-        wrong.ForEach(errors.WriteLine);
-        options = wrong.Count == 0 ? new TopologyOptions(store!, count, servers!)
+        string[] aspireArguments = [.. args.Where(a => a != OpenFlag)];
+        problems.AddRange(FindUnparsableFlags(aspireArguments).Select(a => $"{a}: a flag with a value needs two dashes; use -{a}"));
+        problems.ForEach(errors.WriteLine);
+        options = problems.Count == 0 ? new TopologyOptions(store!, count, servers!)
         {
             Open = args.Contains(OpenFlag),
-            PassedOn = passedOn,
+            AspireArguments = aspireArguments,
         } : null;
         return options is not null;
 
-        string? Read(string flag, string otherwise, string allowed)
+        string? Read(string flag, string defaultValue, string allowed)
         {
-            var value = otherwise;
+            var value = defaultValue;
             for (var i = 0; i < args.Count; i++)
             {
                 if (args[i].StartsWith(flag + "=", StringComparison.Ordinal))
@@ -79,7 +79,7 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
             }
 
             if (value.Length > 0) return value;
-            wrong.Add($"{flag}: missing value; allowed: {allowed}");
+            problems.Add($"{flag}: missing value; allowed: {allowed}");
             return null;
         }
     }
@@ -88,7 +88,7 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
     /// Finds the arguments that make .NET's command-line configuration provider throw: those of the form <c>-x=1</c>
     /// that are not the value of a preceding flag.
     /// </summary>
-    private static IEnumerable<string> Unreadable(string[] args)
+    private static IEnumerable<string> FindUnparsableFlags(string[] args)
     {
         for (var i = 0; i < args.Length; i++)
         {

@@ -11,19 +11,19 @@ internal static class DashboardApp
 {
     public static WebApplication Create(DashboardSettings settings, Func<IElectionStore> openStore)
     {
-        var builder = WebApplication.CreateBuilder(StartArguments.SettingsStay);
+        var builder = WebApplication.CreateBuilder(StartArguments.DisableConfigReload);
         builder.WebHost.Listen(settings.Urls);
-        builder.Services.Configure<SocketTransportOptions>(LiveUpdates.KeepLittleForSlowReaders);
+        builder.Services.Configure<SocketTransportOptions>(LiveUpdates.LimitSendBuffer);
         builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
         // Program.cs reports a failed start in one line, so the host's own error log would be a duplicate.
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.Critical);
         builder.AddServiceDefaults();
         builder.Services.AddSingleton(_ => openStore());
-        var page = settings.ToPage();
+        var page = settings.ToPageSettings();
         builder.Services.AddSingleton(services => new ElectionPage(page, _ => services.GetRequiredService<IElectionStore>(), services));
 
         var app = builder.Build();
-        app.Use((http, next) => IsOwn(http.Request.Host.Host, settings.Hosts) ? next(http) : RefuseAsync(http.Response));
+        app.Use((http, next) => IsAllowedHost(http.Request.Host.Host, settings.Hosts) ? next(http) : RejectAsync(http.Response));
         app.MapDefaultEndpoints();
         app.MapPage("/", app.Services.GetRequiredService<ElectionPage>());
         return app;
@@ -33,9 +33,9 @@ internal static class DashboardApp
     /// Guards against DNS rebinding, in which another site points its own host name at this server to read the page.
     /// The attack needs a host name, so requests for an IP address are always allowed.
     /// </summary>
-    private static bool IsOwn(string host, HostList hosts) => HostList.AddressOf(host) is not null || HostList.IsLoopback(host) || hosts.Has(host);
+    private static bool IsAllowedHost(string host, HostList hosts) => HostList.ParseAddress(host) is not null || HostList.IsLoopback(host) || hosts.Contains(host);
 
-    private static Task RefuseAsync(HttpResponse response)
+    private static Task RejectAsync(HttpResponse response)
     {
         response.StatusCode = StatusCodes.Status400BadRequest;
         return response.WriteAsync(

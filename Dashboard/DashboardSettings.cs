@@ -13,24 +13,24 @@ namespace AspireElection.Dashboard;
 /// <param name="Urls">The URLs to listen on, separated by <c>;</c>.</param>
 internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string> Elections, string Urls)
 {
-    private const int MostElections = 50;
+    private const int MaxElections = 50;
 
     /// <summary>The token in the admin link.</summary>
     public static readonly Setting PageToken = new(null, PageSettings.PageToken, "",
         "token of the admin link, which unlocks failover tests; at least 16 characters; requires ELECTION_ADMIN_TOKEN")
-    { Secret = true };
+    { IsSecret = true };
 
     /// <summary>The admin token of the workers.</summary>
     public static readonly Setting WorkersToken = new(null, PageSettings.WorkersToken, "",
         "admin token of the workers, which authorizes failover tests; must match the value set on the workers")
-    { Secret = true };
+    { IsSecret = true };
 
     /// <summary>The supported stores. The memory store is excluded because another process cannot read it.</summary>
     private static readonly string[] s_stores = ["redis", "postgres", "etcd", "kubernetes", "file", "quorum"];
 
     private static readonly Setting s_elections = SharedSettings.LockName with
     {
-        Meaning = "comma-separated election names, each 1 to 128 characters of A-Z a-z 0-9 . _ -",
+        Description = "comma-separated election names, each 1 to 128 characters of A-Z a-z 0-9 . _ -",
     };
 
     /// <summary>The base address of the links to traces and logs.</summary>
@@ -45,7 +45,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     public static readonly Setting PageHosts = new("--page-hosts", PageSettings.PageHosts, "localhost",
         "comma-separated host names that the page accepts, such as elections.example.org; IP addresses are always accepted");
 
-    private static readonly Setting[] s_known =
+    private static readonly Setting[] s_all =
     [
         SharedSettings.Store, s_elections, SharedSettings.LockDirectory, SharedSettings.Port, SharedSettings.Urls, SharedSettings.HttpPorts,
         PageHosts, WorkerHosts,
@@ -65,7 +65,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     /// <summary>
     /// The hosts on which workers may be queried. Loopback is also allowed unless the page is public.
     /// </summary>
-    public HostList Asked { get; private init; } = HostList.None;
+    public HostList AllowedWorkerHosts { get; private init; } = HostList.None;
 
     /// <summary>The tokens that enable failover tests. Either may be missing.</summary>
     public AdminTokens Admin { get; private init; } = new(null, null);
@@ -80,23 +80,23 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     public QuorumPeers? Quorum { get; private init; }
 
     /// <summary>Opens the store. Does not block or throw if the store is unavailable.</summary>
-    public IElectionStore Open() => Quorum?.Watch() ?? Store.Open();
+    public IElectionStore Open() => Quorum?.CreateReadOnlyStore() ?? Store.Open();
 
     /// <summary>Converts these settings to those of the library's page.</summary>
-    public PageSettings ToPage() => new()
+    public PageSettings ToPageSettings() => new()
     {
         Elections = Elections,
-        KindOf = _ => Store.Kind,
-        PlaceOf = _ => Store.Place,
+        StoreKindOf = _ => Store.Kind,
+        StoreLocationOf = _ => Store.Description,
         IsPublic = IsPublic,
-        Asked = Asked,
+        AllowedWorkerHosts = AllowedWorkerHosts,
         Admin = Admin,
         Aspire = Aspire,
-        HowToStart = election => StartCommand.Of(this, election),
+        StartCommandOf = election => StartCommand.For(this, election),
     };
 
     /// <summary>The output of <c>--help</c>.</summary>
-    public static string Help => $"Serves the election page. Flags override environment variables.\n\n{Setting.Lines(s_known)}\n";
+    public static string Help => $"Serves the election page. Flags override environment variables.\n\n{Setting.FormatHelp(s_all)}\n";
 
     /// <summary>
     /// Reads the flags and environment variables. Returns null if help was requested or if a setting is invalid, in
@@ -105,8 +105,8 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     public static DashboardSettings? Read(string[] args, Func<string, string?> environment, List<string> problems)
     {
         // PORT is ignored: if the shell sets it, it is meant for a worker, and two processes cannot share a port.
-        var given = GivenValues.Read(
-            s_known, args, name => name == SharedSettings.Port.Variable ? null : environment(name), _ => null, problems);
+        var given = SettingValues.Read(
+            s_all, args, name => name == SharedSettings.Port.Variable ? null : environment(name), _ => null, problems);
         if (given.Help)
         {
             problems.Clear();
@@ -117,18 +117,18 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
             .Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal).ToList();
         var source = given[s_elections]?.Source;
         foreach (var election in elections.Where(e => !ElectionOptionsValidator.IsName(e)))
-            problems.Add($"{source} is '{election}'; allowed: {s_elections.Meaning}");
-        if (elections.Count > MostElections)
-            problems.Add($"{source} names {elections.Count} elections; allowed: at most {MostElections}");
+            problems.Add($"{source} is '{election}'; allowed: {s_elections.Description}");
+        if (elections.Count > MaxElections)
+            problems.Add($"{source} names {elections.Count} elections; allowed: at most {MaxElections}");
         var (urls, urlsSource) = ListenUrls.Read(given, problems);
-        var hosts = Hosts(PageHosts);
-        var asked = Hosts(WorkerHosts);
+        var hosts = ReadHosts(PageHosts);
+        var workerHosts = ReadHosts(WorkerHosts);
         var store = StoreChoice.Read(given, s_stores, problems);
         var quorum = QuorumPeers.Read(given, store.Kind, problems);
-        var admin = new AdminTokens(Token(PageToken), Token(WorkersToken));
+        var admin = new AdminTokens(ReadToken(PageToken), ReadToken(WorkersToken));
         // Behind a reverse proxy the page listens on loopback, but other machines reach it by the proxy's host name.
-        var isPublic = !urls.Split(';').All(HostList.IsLoopbackUrl) || !hosts.IsThisMachine;
-        var aspire = Link(given[s_aspire]);
+        var isPublic = !urls.Split(';').All(HostList.IsLoopbackUrl) || !hosts.IsLoopbackOnly;
+        var aspire = ReadUrl(given[s_aspire]);
         return problems.Count == 0
             ? new DashboardSettings(store, elections, urls)
             {
@@ -136,13 +136,13 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
                 Quorum = quorum,
                 IsPublic = isPublic,
                 Hosts = hosts,
-                Asked = asked,
+                AllowedWorkerHosts = workerHosts,
                 Admin = isPublic ? new AdminTokens(null, null) : admin,
                 Aspire = new AspireLink(aspire),
             }
             : null;
 
-        HostList Hosts(Setting setting)
+        HostList ReadHosts(Setting setting)
         {
             if (given[setting] is not { } value)
                 return HostList.None;
@@ -152,7 +152,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
             return HostList.None;
         }
 
-        Uri? Link(GivenValue? value)
+        Uri? ReadUrl(SettingValue? value)
         {
             if (value is null)
                 return null;
@@ -162,9 +162,9 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
             return null;
         }
 
-        string? Token(Setting setting)
+        string? ReadToken(Setting setting)
         {
-            if (given[setting] is { } token && AdminTokenRule.Problem(token.Source, token.Text, setting == WorkersToken) is { } problem)
+            if (given[setting] is { } token && AdminTokenRule.Validate(token.Source, token.Text, setting == WorkersToken) is { } problem)
                 problems.Add(problem);
             return given[setting]?.Text;
         }

@@ -6,9 +6,9 @@ namespace AspireElection.Dashboard;
 /// <summary>Builds the shell command that starts the first worker of an election.</summary>
 internal static class StartCommand
 {
-    private static readonly char[] s_plain = [.. "/._-:,=@+".Concat("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789")];
+    private static readonly char[] s_shellSafe = [.. "/._-:,=@+".Concat("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789")];
 
-    public static string Of(DashboardSettings settings, string election)
+    public static string For(DashboardSettings settings, string election)
     {
         var store = settings.Store;
         // A quorum worker must use the ID of a configured peer. Any of them will do.
@@ -31,5 +31,5 @@ internal static class StartCommand
         string.Join(',', quorum.Peers.Select(p => $"{p.Key}={p.Value.GetLeftPart(UriPartial.Authority)}"));
 
     private static string Quote(string path) =>
-        path.AsSpan().ContainsAnyExcept(s_plain) ? $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'" : path;
+        path.AsSpan().ContainsAnyExcept(s_shellSafe) ? $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'" : path;
 }

@@ -15,7 +15,7 @@ public static class Extensions
     /// <summary>The tag of liveness checks, as opposed to readiness checks.</summary>
     public const string LiveTag = "live";
 
-    private const string NamelessRequests = "Microsoft.AspNetCore.Hosting.SuppressActivityOpenTelemetryData";
+    private const string SuppressActivityDataSwitch = "Microsoft.AspNetCore.Hosting.SuppressActivityOpenTelemetryData";
 
     private static readonly string[] Meters =
     [
@@ -51,8 +51,8 @@ public static class Extensions
     private static void ConfigureOpenTelemetry(this IHostApplicationBuilder builder)
     {
         // By default request activities have no name or attributes, which are needed to filter out health probes.
-        if (!AppContext.TryGetSwitch(NamelessRequests, out _))
-            AppContext.SetSwitch(NamelessRequests, false);
+        if (!AppContext.TryGetSwitch(SuppressActivityDataSwitch, out _))
+            AppContext.SetSwitch(SuppressActivityDataSwitch, false);
         builder.Logging.AddOpenTelemetry(logging =>
         {
             logging.IncludeFormattedMessage = true;
@@ -60,7 +60,7 @@ public static class Extensions
         });
         var telemetry = builder.Services.AddOpenTelemetry()
             .WithMetrics(metrics => metrics.AddMeter(Meters))
-            .WithTracing(tracing => tracing.AddSource(Sources).AddProcessor(new QuietProbes()));
+            .WithTracing(tracing => tracing.AddSource(Sources).AddProcessor(new RequestTraceFilter()));
         if (!string.IsNullOrWhiteSpace(builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"]))
             telemetry.UseOtlpExporter();
     }

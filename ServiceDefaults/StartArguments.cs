@@ -7,5 +7,5 @@ internal static class StartArguments
     /// Disables reloading of configuration files. Each watching host uses an inotify instance, and Linux typically
     /// allows 128 per user, so a machine with that many replicas could not start another.
     /// </summary>
-    public static string[] SettingsStay { get; } = ["--hostBuilder:reloadConfigOnChange=false"];
+    public static string[] DisableConfigReload { get; } = ["--hostBuilder:reloadConfigOnChange=false"];
 }

@@ -10,8 +10,8 @@ internal sealed class EarlyStop : IHostedService, IDisposable
 {
     private readonly PosixSignalRegistration[] _signals =
     [
-        PosixSignalRegistration.Create(PosixSignal.SIGTERM, End),
-        PosixSignalRegistration.Create(PosixSignal.SIGINT, End),
+        PosixSignalRegistration.Create(PosixSignal.SIGTERM, Exit),
+        PosixSignalRegistration.Create(PosixSignal.SIGINT, Exit),
     ];
 
     /// <summary>
@@ -32,7 +32,7 @@ internal sealed class EarlyStop : IHostedService, IDisposable
             signal.Dispose();
     }
 
-    private static void End(PosixSignalContext signal)
+    private static void Exit(PosixSignalContext signal)
     {
         signal.Cancel = true;
         Environment.Exit(0);

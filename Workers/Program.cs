@@ -16,25 +16,25 @@ internal static class Program
 {
     public static async Task<int> Main(string[] arguments)
     {
-        StandardStreams.LeaveClosed();
+        StandardStreams.DiscardIfClosed();
         Terminal.UseUtf8();
         if (arguments is [Demo.Verb, .. var demo])
             return await Demo.RunAsync(demo);
-        using var early = new EarlyStop();
-        if (SettingsOfProcess.Read(arguments, out var exitCode) is not { } settings)
+        using var earlyStop = new EarlyStop();
+        if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
         await using var output = StandardStreams.OpenOutput();
         using var lines = new LineWriter(output);
         try
         {
-            return await Build(settings, lines, election => election.Services.AddSingleton<IHostedService>(early).AddHostedService<StopOnEndOfInput>())
-                .RunToEndAsync(settings);
+            return await Build(settings, lines, election => election.Services.AddSingleton<IHostedService>(earlyStop).AddHostedService<StopOnEndOfInput>())
+                .RunUntilShutdownAsync(settings);
         }
-        catch (StoreUnavailableException unusable)
+        catch (StoreUnavailableException exception)
         {
             // The node's local storage is unusable. Unlike a server outage, this does not resolve by waiting.
-            await Console.Error.WriteLineAsync(unusable.Message);
-            return OrderlyExit.NotStarted;
+            await Console.Error.WriteLineAsync(exception.Message);
+            return WorkerRunner.StartupFailedExitCode;
         }
     }
 
@@ -45,7 +45,7 @@ internal static class Program
     {
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions
         {
-            Args = StartArguments.SettingsStay,
+            Args = StartArguments.DisableConfigReload,
             ContentRootPath = AppContext.BaseDirectory,
         });
         builder.AddServiceDefaults();
@@ -63,7 +63,7 @@ internal static class Program
 
         var app = builder.Build();
         app.Services.GetRequiredService<ServerSettingsCheck>().Attach(app.GetElection(settings.LockName));
-        app.UseOwnHosts(settings);
+        app.UseElectionHostFiltering(settings);
         app.MapDefaultEndpoints();
         app.MapElection();
         app.MapDrills(settings);

@@ -17,25 +17,25 @@ internal static class PublishedStore
     public static Action<IResourceBuilder<ContainerResource>> AddPublishedStore(
         this IDistributedApplicationBuilder builder, string store, IReadOnlyList<IResourceBuilder<ContainerResource>> workers) => store switch
         {
-            "redis" => At(builder.AddRedis(store).WithDataVolume("redis-data").WithEveryWriteKept()),
-            "postgres" => At(builder.AddPostgres(store).WithDataVolume("postgres-data")),
-            "etcd" => At(builder.AddEtcdContainer().WithDataVolume()),
+            "redis" => UseConnectionString(builder.AddRedis(store).WithDataVolume("redis-data").WithDurableWrites()),
+            "postgres" => UseConnectionString(builder.AddPostgres(store).WithDataVolume("postgres-data")),
+            "etcd" => UseConnectionString(builder.AddEtcdContainer().WithDataVolume()),
             "file" => container => container.WithVolume("election", Home).WithEnvironment("LOCK_DIR", Home),
-            "quorum" => AmongThemselves(builder, workers),
+            "quorum" => UseQuorum(builder, workers),
             _ => throw new InvalidOperationException($"Unknown store '{store}'."),
         };
 
     /// <summary>
     /// Passes only the connection string. A reference would also pass the host, port and password separately.
     /// </summary>
-    private static Action<IResourceBuilder<ContainerResource>> At<T>(IResourceBuilder<T> server)
+    private static Action<IResourceBuilder<ContainerResource>> UseConnectionString<T>(IResourceBuilder<T> server)
         where T : IResourceWithConnectionString =>
         container => container.WithEnvironment($"ConnectionStrings__{server.Resource.Name}", server.Resource.ConnectionStringExpression);
 
     /// <summary>
     /// Syncs every write to disk. If Redis lost a lease in a restart, it would grant it a second time.
     /// </summary>
-    private static IResourceBuilder<RedisResource> WithEveryWriteKept(this IResourceBuilder<RedisResource> redis) => redis
+    private static IResourceBuilder<RedisResource> WithDurableWrites(this IResourceBuilder<RedisResource> redis) => redis
         // Aspire starts the server through a shell, and the last argument is the command.
         .WithArgs(context => context.Args[^1] = $"{context.Args[^1]} --appendonly yes --appendfsync always");
 
@@ -56,7 +56,7 @@ internal static class PublishedStore
     /// Makes the workers the store. Each persists its votes in a separate volume, and all get the peer list and the
     /// cluster key.
     /// </summary>
-    private static Action<IResourceBuilder<ContainerResource>> AmongThemselves(
+    private static Action<IResourceBuilder<ContainerResource>> UseQuorum(
         IDistributedApplicationBuilder builder, IReadOnlyList<IResourceBuilder<ContainerResource>> workers)
     {
         var key = builder.AddParameter("cluster-key", new GenerateParameterDefault { MinLength = 32, Special = false }, secret: true);

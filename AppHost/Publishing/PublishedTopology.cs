@@ -46,8 +46,8 @@ internal static class PublishedTopology
             .WithEnvironment("DASHBOARD_HOSTS", dashboard.GetEndpoint(Http).Property(EndpointProperty.Host))
             .WithEnvironment("DASHBOARD_WORKER_HOSTS", hosts.Build());
 
-        var tell = builder.AddPublishedStore(options.Store, workers);
-        foreach (var container in workers.Append(dashboard)) tell(container.WithEnvironment("ELECTION_STORE", options.Store));
+        var configureStore = builder.AddPublishedStore(options.Store, workers);
+        foreach (var container in workers.Append(dashboard)) configureStore(container.WithEnvironment("ELECTION_STORE", options.Store));
     }
 
     private static IResourceBuilder<ContainerResource> AddImage(this IDistributedApplicationBuilder builder, string name, string image) =>

@@ -9,72 +9,72 @@ namespace AspireElection.AppHost.Servers;
 /// <param name="Name">The engine's command: <c>docker</c> or <c>podman</c>.</param>
 internal sealed record ContainerEngine(string Name)
 {
-    private const int LongestError = 200;
+    private const int MaxErrorLength = 200;
 
     /// <summary>The timeout for a simple command. It allows for an engine that must resume from power saving.</summary>
-    public TimeSpan AnswerLimit { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CommandTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The timeout for pulling an image. It allows for 150 MB at 2 Mbit/s.</summary>
-    public TimeSpan FetchLimit { get; init; } = TimeSpan.FromMinutes(15);
+    public TimeSpan PullTimeout { get; init; } = TimeSpan.FromMinutes(15);
 
     /// <summary>The timeout for a container that only prints its version.</summary>
-    public TimeSpan RunLimit { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan RunTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Whether the engine's command is in PATH. True until a probe fails to start it.</summary>
     public bool IsInstalled { get; private set; } = true;
 
     /// <summary>Pulls the missing images and runs each image once.</summary>
-    /// <param name="trials">
+    /// <param name="probes">
     /// For each probe, an image followed by arguments that make it exit, such as <c>--version</c>.
     /// </param>
     /// <param name="output">Receives a progress line before each pull.</param>
     /// <returns>A one-line error that quotes the engine, or null if the engine can run containers.</returns>
-    public async Task<string?> TryAsync(IReadOnlyList<string[]> trials, TextWriter output)
+    public async Task<string?> ProbeAsync(IReadOnlyList<string[]> probes, TextWriter output)
     {
-        if (await ProblemOfAsync(AnswerLimit, "info") is { } silence) return silence;
-        foreach (var image in trials.Select(t => t[0]))
+        if (await TryCommandAsync(CommandTimeout, "info") is { } infoError) return infoError;
+        foreach (var image in probes.Select(t => t[0]))
         {
-            if (await ProblemOfAsync(AnswerLimit, "image", "inspect", image) is null) continue;
+            if (await TryCommandAsync(CommandTimeout, "image", "inspect", image) is null) continue;
             await output.WriteLineAsync($"{Name} is pulling {image}, which can take minutes on a slow connection");
-            if (await ProblemOfAsync(FetchLimit, "pull", image) is { } missing) return missing;
+            if (await TryCommandAsync(PullTimeout, "pull", image) is { } pullError) return pullError;
         }
 
-        foreach (var trial in trials)
+        foreach (var probe in probes)
         {
-            if (await RunAsync(trial) is { } problem) return problem;
+            if (await RunAsync(probe) is { } problem) return problem;
         }
 
         return null;
     }
 
-    private async Task<string?> RunAsync(string[] trial)
+    private async Task<string?> RunAsync(string[] probe)
     {
         var name = $"aspire-election-trial-{Guid.NewGuid():N}";
         // Publish a port, because the servers need one and some engines fail only at that step.
-        var problem = await ProblemOfAsync(RunLimit, ["run", "--rm", "--name", name, "--publish", "127.0.0.1::1", .. trial]);
+        var problem = await TryCommandAsync(RunTimeout, ["run", "--rm", "--name", name, "--publish", "127.0.0.1::1", .. probe]);
         // The engine does not remove a container that was created but never started.
-        if (problem is not null) await ProblemOfAsync(AnswerLimit, "rm", "--force", name);
+        if (problem is not null) await TryCommandAsync(CommandTimeout, "rm", "--force", name);
         return problem;
     }
 
-    private async Task<string?> ProblemOfAsync(TimeSpan limit, params string[] arguments)
+    private async Task<string?> TryCommandAsync(TimeSpan timeout, params string[] arguments)
     {
-        using var bound = new CancellationTokenSource(limit);
+        using var timeoutSource = new CancellationTokenSource(timeout);
         try
         {
             using var process = Process.Start(new ProcessStartInfo(Name, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             try
             {
                 // A full pipe would block the client and prevent it from exiting.
-                var output = process.StandardOutput.ReadToEndAsync(bound.Token);
-                var errors = process.StandardError.ReadToEndAsync(bound.Token);
-                await Task.WhenAll(output, errors, process.WaitForExitAsync(bound.Token)).WaitAsync(bound.Token);
-                return process.ExitCode == 0 ? null : $"{Name} {arguments[0]} failed: {Shorten(await errors, process.ExitCode)}";
+                var output = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
+                var errors = process.StandardError.ReadToEndAsync(timeoutSource.Token);
+                await Task.WhenAll(output, errors, process.WaitForExitAsync(timeoutSource.Token)).WaitAsync(timeoutSource.Token);
+                return process.ExitCode == 0 ? null : $"{Name} {arguments[0]} failed: {ExtractError(await errors, process.ExitCode)}";
             }
             catch (OperationCanceledException)
             {
                 process.Kill(entireProcessTree: true);
-                return $"{Name} {arguments[0]} timed out after {limit.TotalSeconds:0} s";
+                return $"{Name} {arguments[0]} timed out after {timeout.TotalSeconds:0} s";
             }
         }
         catch (Win32Exception)
@@ -87,10 +87,10 @@ internal sealed record ContainerEngine(string Name)
     /// <summary>
     /// Extracts the line that states the error, skipping the warnings before it and the advice after it.
     /// </summary>
-    private static string Shorten(string errors, int exitCode)
+    private static string ExtractError(string errors, int exitCode)
     {
         var lines = errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var line = lines.FirstOrDefault(l => l.Contains("error", StringComparison.OrdinalIgnoreCase)) ?? lines.LastOrDefault() ?? $"exit code {exitCode}";
-        return line.Length <= LongestError ? line : $"{line[..LongestError]}…";
+        return line.Length <= MaxErrorLength ? line : $"{line[..MaxErrorLength]}…";
     }
 }

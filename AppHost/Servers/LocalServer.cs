@@ -10,7 +10,7 @@ namespace AspireElection.AppHost.Servers;
 /// </summary>
 /// <remarks>
 /// The process is <c>serve.sh</c>. On SIGTERM, or when the owner process exits, it waits up to
-/// <see cref="Grace"/> for clients to disconnect, stops the server and deletes <see cref="Folder"/>.
+/// <see cref="ShutdownGracePeriod"/> for clients to disconnect, stops the server and deletes <see cref="Folder"/>.
 /// </remarks>
 internal sealed record LocalServer
 {
@@ -33,10 +33,10 @@ internal sealed record LocalServer
     public string? Database { get; init; }
 
     /// <summary>Whether the data survives a stop or a kill. If true, the caller must delete the folder.</summary>
-    public bool Keep { get; init; }
+    public bool KeepData { get; init; }
 
     /// <summary>PostgreSQL's maximum number of concurrent connections.</summary>
-    public int Connections { get; init; } = 300;
+    public int MaxConnections { get; init; } = 300;
 
     /// <summary>
     /// The peer ports of all etcd cluster members, starting with this one. Empty for a single member.
@@ -52,7 +52,7 @@ internal sealed record LocalServer
     public string Flags { get; init; } = "";
 
     /// <summary>How long a stop waits for clients to disconnect, rounded up to whole seconds.</summary>
-    public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan ShutdownGracePeriod { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The ID of the owner process. The server stops when that process exits.</summary>
     public int OwnerProcessId { get; init; } = Environment.ProcessId;
@@ -76,10 +76,10 @@ internal sealed record LocalServer
     {
         try
         {
-            using var trial = Process.Start(new ProcessStartInfo("setpriv", ["--pdeathsig", "TERM", "flock", "--shared", "/", "true"]) { RedirectStandardError = true })!;
-            trial.StandardError.ReadToEnd();
-            trial.WaitForExit();
-            return trial.ExitCode == 0;
+            using var probe = Process.Start(new ProcessStartInfo("setpriv", ["--pdeathsig", "TERM", "flock", "--shared", "/", "true"]) { RedirectStandardError = true })!;
+            probe.StandardError.ReadToEnd();
+            probe.WaitForExit();
+            return probe.ExitCode == 0;
         }
         catch (Win32Exception)
         {
@@ -94,34 +94,34 @@ internal sealed record LocalServer
 
     public string[] Arguments =>
     [
-        Path.Combine(AppContext.BaseDirectory, "Servers", "serve.sh"), Kind, Executable.Path, Folder, Text(Port), Text(OwnerProcessId),
+        Path.Combine(AppContext.BaseDirectory, "Servers", "serve.sh"), Kind, Executable.Path, Folder, Format(Port), Format(OwnerProcessId),
     ];
 
     /// <summary>
     /// The script's environment variables. They include the password, which must not appear in the arguments.
     /// </summary>
-    public IReadOnlyDictionary<string, string> Variables => new Dictionary<string, string>
+    public IReadOnlyDictionary<string, string> EnvironmentVariables => new Dictionary<string, string>
     {
         ["SERVER_PASSWORD"] = Password,
         ["SERVER_ACCOUNT"] = ServerAccount.ForRoot() ?? "",
         ["SERVER_DATABASE"] = Database ?? "",
-        ["SERVER_KEEP"] = Keep ? "1" : "",
-        ["SERVER_CONNECTIONS"] = Text(Connections),
-        ["SERVER_CLUSTER"] = string.Join(',', Cluster.Select(Text)),
-        ["SERVER_TIMEOUT"] = Text((int)ElectionTimeout.TotalMilliseconds),
+        ["SERVER_KEEP"] = KeepData ? "1" : "",
+        ["SERVER_CONNECTIONS"] = Format(MaxConnections),
+        ["SERVER_CLUSTER"] = string.Join(',', Cluster.Select(Format)),
+        ["SERVER_TIMEOUT"] = Format((int)ElectionTimeout.TotalMilliseconds),
         ["SERVER_FLAGS"] = Flags,
-        ["SERVER_GRACE"] = Text((int)Math.Ceiling(Grace.TotalSeconds)),
+        ["SERVER_GRACE"] = Format((int)Math.Ceiling(ShutdownGracePeriod.TotalSeconds)),
     };
 
     /// <summary>
     /// The connection string for StackExchange.Redis, Npgsql or the etcd store, including any password.
     /// </summary>
-    public string ConnectionString => Kind == "etcd" ? $"http://127.0.0.1:{Text(Port)}"
-        : Kind == "redis" ? $"127.0.0.1:{Text(Port)},password={Password}"
-        : $"Host=127.0.0.1;Port={Text(Port)};Username=postgres;Password={Password};Database={Database ?? "postgres"}";
+    public string ConnectionString => Kind == "etcd" ? $"http://127.0.0.1:{Format(Port)}"
+        : Kind == "redis" ? $"127.0.0.1:{Format(Port)},password={Password}"
+        : $"Host=127.0.0.1;Port={Format(Port)};Username=postgres;Password={Password};Database={Database ?? "postgres"}";
 
     /// <summary>Omits the password, which the generated method of a record would print.</summary>
-    public override string ToString() => $"{Kind} on 127.0.0.1:{Text(Port)}";
+    public override string ToString() => $"{Kind} on 127.0.0.1:{Format(Port)}";
 
     private static LocalServer? Find(string kind, string executable, int port)
     {
@@ -131,5 +131,5 @@ internal sealed record LocalServer
 
     private static string NewPassword() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

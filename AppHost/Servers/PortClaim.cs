@@ -7,24 +7,24 @@ namespace AspireElection.AppHost.Servers;
 internal static class PortClaim
 {
     /// <summary>The lock files, which stay open and therefore locked until this process exits.</summary>
-    private static readonly List<FileStream> s_held = [];
+    private static readonly List<FileStream> s_lockFiles = [];
 
     /// <summary>Reserves a port, or returns false if another AppHost has reserved it.</summary>
     /// <param name="port">The port.</param>
     /// <param name="cache">A folder that this user's AppHosts share, such as <see cref="ServerCache.Folder"/>.</param>
-    public static bool TryTake(int port, string cache)
+    public static bool TryReserve(int port, string cache)
     {
         try
         {
             var folder = Directory.CreateDirectory(Path.Combine(cache, "ports")).FullName;
-            s_held.Add(new FileStream(Path.Combine(folder, $"{port}.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            s_lockFiles.Add(new FileStream(Path.Combine(folder, $"{port}.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
             return true;
         }
-        catch (IOException failure) when (IsLocked(failure))
+        catch (IOException exception) when (IsLocked(exception))
         {
             return false;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             // The cache is not writable, as in a read-only home folder. The caller's bind check alone decides.
             return true;
@@ -34,6 +34,6 @@ internal static class PortClaim
     /// <summary>
     /// Recognizes a lock conflict: a sharing or lock violation on Windows, and EWOULDBLOCK on Linux and macOS.
     /// </summary>
-    private static bool IsLocked(IOException failure) =>
-        OperatingSystem.IsWindows() ? (failure.HResult & 0xFFFF) is 32 or 33 : failure.HResult is 11 or 35;
+    private static bool IsLocked(IOException exception) =>
+        OperatingSystem.IsWindows() ? (exception.HResult & 0xFFFF) is 32 or 33 : exception.HResult is 11 or 35;
 }

@@ -12,25 +12,25 @@ internal static partial class DurationText
     /// <summary>
     /// Must equal the maximum duration in Core. The Aspire package compiles this file without referencing Core.
     /// </summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(24);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromHours(24);
 
     public static TimeSpan? Parse(string text)
     {
         // The hh:mm:ss format of .NET ends at 23:59:59.
         if (text == "24:00:00")
-            return Longest;
-        if (TimeSpan.TryParseExact(text, @"hh\:mm\:ss", CultureInfo.InvariantCulture, out var clockForm))
-            return clockForm;
-        if (Form().Match(text) is not { Success: true } match ||
+            return MaxDuration;
+        if (TimeSpan.TryParseExact(text, @"hh\:mm\:ss", CultureInfo.InvariantCulture, out var parsed))
+            return parsed;
+        if (Pattern().Match(text) is not { Success: true } match ||
             !double.TryParse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture, out var number))
         {
             return null;
         }
 
         var unit = match.Groups[2].Value switch { "ms" => 1, "s" => 1_000, _ => 60_000 };
-        return number * unit <= Longest.TotalMilliseconds ? TimeSpan.FromMilliseconds(number * unit) : null;
+        return number * unit <= MaxDuration.TotalMilliseconds ? TimeSpan.FromMilliseconds(number * unit) : null;
     }
 
     [GeneratedRegex(@"\A([0-9]{1,9}(?:\.[0-9]{1,6})?)(ms|s|m)\z")]
-    private static partial Regex Form();
+    private static partial Regex Pattern();
 }

@@ -26,13 +26,13 @@ public static class ElectionDashboardExtensions
         var settings = new PageSettings
         {
             Elections = [.. candidates.Select(c => c.Election)],
-            KindOf = election => Of(election).Store.Kind,
-            PlaceOf = election => Of(election).Store.Kind,
-            OwnNode = Of,
+            StoreKindOf = election => CandidateOf(election).Store.Kind,
+            StoreLocationOf = election => CandidateOf(election).Store.Kind,
+            LocalCandidate = CandidateOf,
             Policy = policy,
         };
-        return app.MapPage(pattern, new ElectionPage(settings, election => Of(election).Store, app.ServiceProvider));
+        return app.MapPage(pattern, new ElectionPage(settings, election => CandidateOf(election).Store, app.ServiceProvider));
 
-        Candidate Of(string election) => candidates.First(c => c.Election == election);
+        Candidate CandidateOf(string election) => candidates.First(c => c.Election == election);
     }
 }

@@ -11,7 +11,7 @@ internal static class HostInterface
     /// Returns an address of this host, preferring interfaces that have a gateway and IPv4 over IPv6. Returns null if
     /// the host has only loopback addresses.
     /// </summary>
-    public static IPAddress? Address()
+    public static IPAddress? FindAddress()
     {
         try
         {

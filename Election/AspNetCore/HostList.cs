@@ -22,7 +22,7 @@ internal sealed class HostList
     }
 
     /// <summary>Whether the list is empty or contains only loopback hosts.</summary>
-    public bool IsThisMachine => _text.Length == 0 || _text.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback);
+    public bool IsLoopbackOnly => _text.Length == 0 || _text.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback);
 
     /// <summary>Parses a comma-separated list. Returns null if any item is invalid.</summary>
     public static HostList? Parse(string text)
@@ -33,7 +33,7 @@ internal sealed class HostList
         {
             if (IPNetwork.TryParse(item, out var range))
                 ranges.Add(range);
-            else if (AddressOf(item) is { } address)
+            else if (ParseAddress(item) is { } address)
                 ranges.Add(new IPNetwork(address, address.GetAddressBytes().Length * 8));
             else if (Uri.CheckHostName(item.StartsWith("*.", StringComparison.Ordinal) ? item[2..] : item) == UriHostNameType.Dns)
                 names.Add(item);
@@ -45,21 +45,21 @@ internal sealed class HostList
     }
 
     /// <param name="host">The host as it appears in a URL, so an IPv6 address is in brackets.</param>
-    public bool Has(string host) => AddressOf(host) is { } address
+    public bool Contains(string host) => ParseAddress(host) is { } address
         ? _ranges.Any(r => r.Contains(address))
         : _names.Any(n => n.StartsWith('*')
             ? host.EndsWith(n[1..], StringComparison.OrdinalIgnoreCase)
             : host.Equals(n, StringComparison.OrdinalIgnoreCase));
 
     public static bool IsLoopback(string host) =>
-        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (AddressOf(host) is { } address && IPAddress.IsLoopback(address));
+        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (ParseAddress(host) is { } address && IPAddress.IsLoopback(address));
 
     public static bool IsLoopbackUrl(string url) => Uri.TryCreate(url, UriKind.Absolute, out var uri) && IsLoopback(uri.Host);
 
     /// <summary>
     /// Parses a host as an IP address, converting an IPv4-mapped IPv6 address to IPv4. Returns null for a host name.
     /// </summary>
-    public static IPAddress? AddressOf(string host) =>
+    public static IPAddress? ParseAddress(string host) =>
         Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6 && IPAddress.TryParse(host, out var address)
             ? address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address
             : null;

@@ -26,20 +26,20 @@ public static class LeaderEndpointExtensions
         where TBuilder : IEndpointConventionBuilder
     {
         ArgumentNullException.ThrowIfNull(endpoint);
-        endpoint.Add(built =>
+        endpoint.Add(endpointBuilder =>
         {
-            var candidate = built.ApplicationServices.GetElection(election);
-            var answer = built.RequestDelegate;
-            built.RequestDelegate = http => candidate.IsLeader && answer is not null ? answer(http) : SendOnAsync(http, candidate, redirect);
+            var candidate = endpointBuilder.ApplicationServices.GetElection(election);
+            var handler = endpointBuilder.RequestDelegate;
+            endpointBuilder.RequestDelegate = http => candidate.IsLeader && handler is not null ? handler(http) : RedirectOrRejectAsync(http, candidate, redirect);
         });
         return endpoint;
     }
 
-    private static Task SendOnAsync(HttpContext http, Candidate candidate, bool redirect)
+    private static Task RedirectOrRejectAsync(HttpContext http, Candidate candidate, bool redirect)
     {
         http.Response.Headers.CacheControl = "no-store";
-        var seen = candidate.Snapshot();
-        if (redirect && AddressOf(seen, candidate.Id) is { } address && MayGoTo(address, http.Request))
+        var snapshot = candidate.Snapshot();
+        if (redirect && FindLeaderAddress(snapshot, candidate.Id) is { } address && IsSafeRedirect(address, http.Request))
         {
             http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
             // Resolving the path as a relative URI would let a path that starts with two slashes select another host.
@@ -48,29 +48,29 @@ public static class LeaderEndpointExtensions
         }
 
         http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-        http.Response.Headers.RetryAfter = Math.Max(1, Math.Ceiling(seen.LeaseRemaining.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
-        return http.Response.WriteAsync(seen.Leader is null
+        http.Response.Headers.RetryAfter = Math.Max(1, Math.Ceiling(snapshot.LeaseRemaining.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
+        return http.Response.WriteAsync(snapshot.Leader is null
             ? $"election '{candidate.Election}' currently has no leader\n"
-            : $"this node is not the leader of election '{candidate.Election}'; the leader is {seen.Leader.NodeId}\n");
+            : $"this node is not the leader of election '{candidate.Election}'; the leader is {snapshot.Leader.NodeId}\n");
     }
 
     /// <summary>
     /// Returns the leader's address if the leader is another node. A node that acquired the lease before it was
     /// listening has no address in the lease, so its member record is the fallback.
     /// </summary>
-    private static Uri? AddressOf(ElectionSnapshot seen, CandidateId self)
+    private static Uri? FindLeaderAddress(ElectionSnapshot snapshot, CandidateId self)
     {
-        if (seen.Leader is not { } leader || leader.Incarnation == self.Incarnation)
+        if (snapshot.Leader is not { } leader || leader.Incarnation == self.Incarnation)
             return null;
-        var told = leader.Address ?? seen.Members.FirstOrDefault(m => m.Id.Incarnation == leader.Incarnation)?.Address;
+        var advertised = leader.Address ?? snapshot.Members.FirstOrDefault(m => m.Id.Incarnation == leader.Incarnation)?.Address;
         // The store may have other writers, so only a plain HTTP or HTTPS URL is accepted as a redirect target.
-        return Uri.TryCreate(told, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" } ? address : null;
+        return Uri.TryCreate(advertised, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" } ? address : null;
     }
 
     /// <summary>
     /// Rejects redirects that are unsafe behind a proxy: to a loopback address, which would be a remote client's own
     /// machine, and from HTTPS to HTTP.
     /// </summary>
-    private static bool MayGoTo(Uri leader, HttpRequest request) =>
+    private static bool IsSafeRedirect(Uri leader, HttpRequest request) =>
         (!HostList.IsLoopback(leader.Host) || HostList.IsLoopback(request.Host.Host)) && (!request.IsHttps || leader.Scheme == Uri.UriSchemeHttps);
 }

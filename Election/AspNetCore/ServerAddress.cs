@@ -15,7 +15,7 @@ internal static class ServerAddress
     /// <param name="host">The configured host, or null to derive it from the server's bindings.</param>
     /// <param name="port">The configured port, or null to use the bound port.</param>
     /// <returns>An absolute URL, or null while the server is not listening.</returns>
-    public static string? Of(IServer server, string? host = null, int? port = null)
+    public static string? Resolve(IServer server, string? host = null, int? port = null)
     {
         if (server.Features.Get<IServerAddressesFeature>()?.Addresses is not { Count: > 0 } addresses)
             return null;
@@ -25,13 +25,13 @@ internal static class ServerAddress
             return null;
         // A loopback address is advertised only if there is no other.
         var best = bound.Find(b => !HostList.IsLoopback(b.Host)) ?? bound[0];
-        return $"{best.Scheme}://{host ?? (best.Host is "*" or "+" or "0.0.0.0" or "[::]" ? OfHost() : best.Host)}:{port ?? best.Port}";
+        return $"{best.Scheme}://{host ?? (best.Host is "*" or "+" or "0.0.0.0" or "[::]" ? GetHostAddress() : best.Host)}:{port ?? best.Port}";
     }
 
     /// <summary>
     /// Returns a concrete address of this host to replace a wildcard binding, which clients cannot connect to.
     /// </summary>
-    private static string OfHost() => HostInterface.Address() switch
+    private static string GetHostAddress() => HostInterface.FindAddress() switch
     {
         null => $"{IPAddress.Loopback}",
         { AddressFamily: AddressFamily.InterNetworkV6 } address => $"[{address}]",

@@ -21,9 +21,9 @@ public static class WebElectionExtensions
         builder.Services.AddOptions<ElectionOptions>(election).Configure<IServer>((options, server) =>
         {
             if (options.Address == ElectionOptions.NoAddress)
-                options.Address = () => ServerAddress.Of(server);
+                options.Address = () => ServerAddress.Resolve(server);
         });
-        if (builder.Configuration[AppHostEndpoints.TokenVariable] is { Length: >= AdminTokenRule.Shortest } token)
+        if (builder.Configuration[AppHostEndpoints.TokenVariable] is { Length: >= AdminTokenRule.MinLength } token)
         {
             builder.Services.TryAddKeyedSingleton(election, (_, _) => new Drill(BootClock.Instance));
             builder.Services.TryAddKeyedSingleton(election, (services, _) => new StoreWrapper(store => new DrilledStore(store, services.GetRequiredKeyedService<Drill>(election))));

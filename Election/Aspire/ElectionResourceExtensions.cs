@@ -30,7 +30,7 @@ public static class ElectionResourceExtensions
         if (store is not null)
             project.WithReference(store).WaitFor(store);
         var builder = project.ApplicationBuilder;
-        var token = builder.Configuration[TokenVariable] is { Length: > 0 } given ? given : RandomNumberGenerator.GetHexString(32, lowercase: true);
+        var token = builder.Configuration[TokenVariable] is { Length: > 0 } configured ? configured : RandomNumberGenerator.GetHexString(32, lowercase: true);
         if (builder.ExecutionContext.IsPublishMode)
             return project;
         return project.WithElection(election, builder.AddParameter($"{project.Resource.Name}-election-token", token, secret: true), token);

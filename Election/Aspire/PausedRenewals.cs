@@ -6,28 +6,28 @@ namespace AspireElection.Resources;
 /// The duration of the "Pause renewals" command. It must exceed the lease duration, or the leader would keep its lease.
 /// </summary>
 /// <param name="Seconds">The duration of the pause, in whole seconds.</param>
-/// <param name="Lease">The lease duration of the replicas.</param>
-internal sealed record PausedRenewals(int Seconds, TimeSpan Lease)
+/// <param name="LeaseDuration">The lease duration of the replicas.</param>
+internal sealed record PausedRenewals(int Seconds, TimeSpan LeaseDuration)
 {
-    private const double Leases = 1.5;
-    private static readonly TimeSpan Default = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5); // The limit of the admin endpoints.
+    private const double LeaseDurationFactor = 1.5;
+    private static readonly TimeSpan DefaultLeaseDuration = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(5); // The limit of the admin endpoints.
 
     /// <param name="leaseDuration">
     /// The value of LEASE_DURATION, which the workers inherit. If it is invalid, the workers do not start, so the
     /// fallback does not matter.
     /// </param>
-    public static PausedRenewals Of(string? leaseDuration)
+    public static PausedRenewals FromLeaseDuration(string? leaseDuration)
     {
-        var lease = DurationText.Parse(leaseDuration ?? "") ?? Default;
+        var duration = DurationText.Parse(leaseDuration ?? "") ?? DefaultLeaseDuration;
         // etcd rounds lease durations up to whole seconds.
-        var pause = Math.Ceiling(Math.Ceiling(lease.TotalSeconds) * Leases);
-        return new((int)Math.Min(pause, Longest.TotalSeconds), lease);
+        var pause = Math.Ceiling(Math.Ceiling(duration.TotalSeconds) * LeaseDurationFactor);
+        return new((int)Math.Min(pause, MaxPause.TotalSeconds), duration);
     }
 
-    public string Drill => $"pause?for={Seconds}s";
+    public string Command => $"pause?for={Seconds}s";
 
-    public string Description => TimeSpan.FromSeconds(Seconds) > Lease
+    public string Description => TimeSpan.FromSeconds(Seconds) > LeaseDuration
         ? $"Pauses the leader's renewals for {Seconds} s. Another replica takes over when the lease expires"
         : $"Pauses the leader's renewals for {Seconds} s, the maximum. The lease lasts longer, so the leader does not change";
 }

@@ -19,7 +19,7 @@ internal static class ReplicaNames
     /// </summary>
     public static IResourceBuilder<ProjectResource> WithNamedReplicas(this IResourceBuilder<ProjectResource> project, int replicas)
     {
-        if (Instances(project.Resource.Name, replicas) is { } named) project.WithAnnotation(named);
+        if (TryCreateInstancesAnnotation(project.Resource.Name, replicas) is { } named) project.WithAnnotation(named);
         return project
             .WithReplicas(replicas)
             // Otherwise all replicas could inherit the same node ID from the AppHost. An empty value counts as unset.
@@ -29,7 +29,7 @@ internal static class ReplicaNames
     /// <summary>
     /// Creates Aspire's instances annotation by reflection. Returns null if this version of Aspire lacks it.
     /// </summary>
-    internal static IResourceAnnotation? Instances(string project, int replicas)
+    internal static IResourceAnnotation? TryCreateInstancesAnnotation(string project, int replicas)
     {
         var aspire = typeof(IResourceAnnotation).Assembly;
         if (aspire.GetType($"{Aspire}.DcpInstance") is not { } type

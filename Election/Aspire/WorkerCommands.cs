@@ -10,21 +10,21 @@ internal static class WorkerCommands
 
     public static IResourceBuilder<ProjectResource> WithDrillCommands(this IResourceBuilder<ProjectResource> worker, string? election, string token)
     {
-        var pause = PausedRenewals.Of(worker.ApplicationBuilder.Configuration["LEASE_DURATION"]);
+        var pause = PausedRenewals.FromLeaseDuration(worker.ApplicationBuilder.Configuration["LEASE_DURATION"]);
         return worker
             .WithCommand(Resign, "Resign", c => RunAsync(worker.Resource, election, token, "resign", c),
-                Options("Drains the leader's jobs and hands leadership over to another replica", "ArrowExit", hasButton: true))
-            .WithCommand(Pause, "Pause renewals", c => RunAsync(worker.Resource, election, token, pause.Drill, c), Options(pause.Description, "Pause"));
+                CreateOptions("Drains the leader's jobs and hands leadership over to another replica", "ArrowExit", hasButton: true))
+            .WithCommand(Pause, "Pause renewals", c => RunAsync(worker.Resource, election, token, pause.Command, c), CreateOptions(pause.Description, "Pause"));
     }
 
-    private static CommandOptions Options(string description, string icon, bool hasButton = false) => new()
+    private static CommandOptions CreateOptions(string description, string icon, bool hasButton = false) => new()
     {
         Description = description,
         IconName = icon,
         // The Aspire dashboard shows two buttons per row, and one of them is Stop.
         IsHighlighted = hasButton,
         UpdateState = context => context.ResourceSnapshot is { State.Text: var state, HealthStatus: HealthStatus.Healthy } replica
-            && state == KnownResourceStates.Running && WorkerRoles.RoleIn(replica) == WorkerRoles.Leader
+            && state == KnownResourceStates.Running && WorkerRoles.GetRole(replica) == WorkerRoles.Leader
             ? ResourceCommandState.Enabled
             : ResourceCommandState.Disabled,
     };
@@ -35,14 +35,14 @@ internal static class WorkerCommands
     /// </summary>
     private static async Task<ExecuteCommandResult> RunAsync(ProjectResource workers, string? name, string token, string drill, ExecuteCommandContext context)
     {
-        if (await WorkersElection.AskAsync(workers, name, token, context.CancellationToken) is not { } election)
+        if (await ReportedElection.QueryAsync(workers, name, token, context.CancellationToken) is not { } election)
             return Failed("no replica responded");
-        if (election.ReplicaOf(context.ResourceName) is not { } replica)
+        if (election.FindReplica(context.ResourceName) is not { } replica)
             return Failed($"{context.ResourceName} has not joined election '{election.Election}' yet");
-        return await election.DrillAsync(replica, drill, token, context.CancellationToken) is { } problem
-            ? Failed(problem)
+        return await election.SendCommandAsync(replica, drill, token, context.CancellationToken) is { } error
+            ? Failed(error)
             : CommandResults.Success();
     }
 
-    private static ExecuteCommandResult Failed(string why) => new() { Success = false, Message = why };
+    private static ExecuteCommandResult Failed(string message) => new() { Success = false, Message = message };
 }

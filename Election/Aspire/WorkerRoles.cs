@@ -11,7 +11,7 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
     public const string Term = "election.term";
     public const string Leader = "leader";
 
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Aspire's proxy can leave a request to a starting replica unanswered, which must not delay the next poll for
@@ -23,22 +23,22 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
     /// Whether each replica that Aspire has reported is running. Only these IDs may be updated, because an update for
     /// an unknown ID creates a phantom resource.
     /// </summary>
-    private readonly ConcurrentDictionary<string, bool> _runs = new();
+    private readonly ConcurrentDictionary<string, bool> _isRunning = new();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var watching = WatchAsync(stoppingToken);
-        using var timer = new PeriodicTimer(Period, clock);
+        using var timer = new PeriodicTimer(PollInterval, clock);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            if (_runs.Values.Contains(true))
-                await TellAsync(stoppingToken);
+            if (_isRunning.Values.Contains(true))
+                await PublishRolesAsync(stoppingToken);
         }
 
         await watching;
     }
 
-    public static string? RoleIn(CustomResourceSnapshot replica) =>
+    public static string? GetRole(CustomResourceSnapshot replica) =>
         replica.Properties.FirstOrDefault(p => p.Name == Role)?.Value as string;
 
     private async Task WatchAsync(CancellationToken stoppingToken)
@@ -46,17 +46,17 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
         await foreach (var change in notifications.WatchAsync(stoppingToken))
         {
             if (change.Resource == workers)
-                _runs[change.ResourceId] = change.Snapshot.State?.Text == KnownResourceStates.Running;
+                _isRunning[change.ResourceId] = change.Snapshot.State?.Text == KnownResourceStates.Running;
         }
     }
 
-    private async Task<WorkersElection?> PollAsync(CancellationToken stoppingToken)
+    private async Task<ReportedElection?> PollAsync(CancellationToken stoppingToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
         timeout.CancelAfter(PollTimeout);
         try
         {
-            return await WorkersElection.AskAsync(workers, election, token, timeout.Token);
+            return await ReportedElection.QueryAsync(workers, election, token, timeout.Token);
         }
         catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
         {
@@ -64,33 +64,33 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
         }
     }
 
-    private async Task TellAsync(CancellationToken stoppingToken)
+    private async Task PublishRolesAsync(CancellationToken stoppingToken)
     {
-        if (await PollAsync(stoppingToken) is not { } seen)
+        if (await PollAsync(stoppingToken) is not { } state)
             return;
-        foreach (var (id, runs) in _runs)
+        foreach (var (id, isRunning) in _isRunning)
         {
-            var member = runs ? seen.ReplicaOf(id) : null;
-            var role = member is null ? "none" : seen.RoleOf(member);
-            var term = member is null ? 0 : seen.Leader?.Term ?? member.Term;
+            var member = isRunning ? state.FindReplica(id) : null;
+            var role = member is null ? "none" : state.RoleOf(member);
+            var term = member is null ? 0 : state.Leader?.Term ?? member.Term;
             // Aspire forwards an update only if the snapshot has changed.
             await notifications.PublishUpdateAsync(workers, id, replica => replica with
             {
-                Properties = [.. replica.Properties.Where(p => p.Name is not (Role or Term)), Shown(Role, "Role", role), Shown(Term, "Term", $"{term}")],
-                Urls = [.. replica.Urls.Where(u => u.Name is not null), .. OwnPage(member, role, term)],
+                Properties = [.. replica.Properties.Where(p => p.Name is not (Role or Term)), HighlightedProperty(Role, "Role", role), HighlightedProperty(Term, "Term", $"{term}")],
+                Urls = [.. replica.Urls.Where(u => u.Name is not null), .. RoleLink(member, role, term)],
             });
         }
     }
 
     /// <summary>Creates a highlighted property. Aspire hides other properties behind "Show all properties".</summary>
-    private static ResourcePropertySnapshot Shown(string name, string label, string value) =>
+    private static ResourcePropertySnapshot HighlightedProperty(string name, string label, string value) =>
         new(name, value) { DisplayName = label, IsHighlighted = true };
 
     /// <summary>
     /// Creates a link to the replica that is labeled with its role. Link text is the only free-form text in Aspire's
     /// resource list.
     /// </summary>
-    private static IEnumerable<UrlSnapshot> OwnPage(MemberSeen? member, string role, long term) => member?.LocalAddress is { } address
+    private static IEnumerable<UrlSnapshot> RoleLink(ReportedMember? member, string role, long term) => member?.LocalAddress is { } address
         ? [new UrlSnapshot(Name: null, address.AbsoluteUri, IsInternal: false) { DisplayProperties = new(role == Leader ? $"{role}, term {term}" : role, SortOrder: 1) }]
         : [];
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using AspireElection.Jobs;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -30,7 +31,7 @@ public sealed class Candidate : IAsyncDisposable
     /// <exception cref="ArgumentException">One or more options are invalid. The message lists them all.</exception>
     public Candidate(string election, IElectionStore store, ElectionOptions options, ILogger? logger = null)
 #pragma warning disable RS0030 // This is the only place that uses ambient randomness; everything else receives it.
-        : this(election, store, options, logger, BootClock.Instance, ElectionThreads.OfProcess, Random.Shared)
+        : this(election, store, options, logger, BootClock.Instance, ElectionThreads.Default, Random.Shared)
 #pragma warning restore RS0030
     {
     }
@@ -46,13 +47,13 @@ public sealed class Candidate : IAsyncDisposable
         CandidatePurpose purpose = CandidatePurpose.Application)
     {
         ThrowIfInvalid(election, options);
-        var times = LeadershipTimes.From(options);
+        var times = ElectionDurations.From(options);
         var mode = FailoverMode.Of(options, store, threads, purpose);
-        var id = CandidateId.New(options.NodeId, options.InstanceId, random, mode.LivenessSocketName);
+        var id = CandidateId.Create(options.NodeId, options.InstanceId, random, mode.LivenessSocketName);
         var isMuted = purpose != CandidatePurpose.Application;
         var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted);
         var node = new LocalNode(id, options, purpose);
-        Context = new(election, store, times, clock, threads, random, SteadyLogger.Of(logger), telemetry, node);
+        Context = new(election, store, times, clock, threads, random, NonThrowingLogger.Wrap(logger), telemetry, node);
 
         _events = new ElectionEventPublisher(Context, options.Announcements);
         Loop = new CandidateLoop(Context, _events, mode);
@@ -100,7 +101,11 @@ public sealed class Candidate : IAsyncDisposable
     public int Priority { get => Context.Node.Priority; set => Loop.SetPriority(value); }
 
     /// <summary>A one-line description of the store's current error, or null while the store is available.</summary>
-    public string? StoreTrouble => Context.Health.Trouble;
+    public string? StoreError => Context.Health.Error;
+
+    /// <summary>The previous name of <see cref="StoreError"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? StoreTrouble => StoreError;
 
     /// <summary>How long the store has been unavailable, or zero while it is available.</summary>
     public TimeSpan StoreOutage => _status.StoreOutage;
@@ -109,10 +114,14 @@ public sealed class Candidate : IAsyncDisposable
     /// The time since the candidate's background loops last made progress. Far more than one lease duration means
     /// that they hang. Zero if the candidate is not running.
     /// </summary>
-    public TimeSpan LoopSilence => _status.TimeSinceLastIteration;
+    public TimeSpan TimeSinceLastLoop => _status.TimeSinceLastIteration;
+
+    /// <summary>The previous name of <see cref="TimeSinceLastLoop"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TimeSpan LoopSilence => TimeSinceLastLoop;
 
     /// <summary>The lease duration in use.</summary>
-    public TimeSpan LeaseDuration => Context.Times.Lease;
+    public TimeSpan LeaseDuration => Context.Times.LeaseDuration;
 
     /// <summary>How long a member may go without a heartbeat before the leader removes it from the list.</summary>
     public TimeSpan NodeTimeout => Context.Times.NodeTimeout;

@@ -1,10 +1,12 @@
+using System.ComponentModel;
+
 namespace AspireElection;
 
 /// <summary>Options for one node in one election. All nodes of an election should use the same durations.</summary>
 /// <remarks>
 /// The durations must satisfy these rules: lease duration ≥ 100 ms; margin &lt; lease duration; renew period ≤ (lease
 /// duration − margin) / 2; retry period &lt; lease duration; node timeout &gt; lease duration. No duration can be set
-/// to more than 24 hours (<see cref="ElectionOptionsValidator.LongestDuration"/>).
+/// to more than 24 hours (<see cref="ElectionOptionsValidator.MaxDuration"/>).
 /// <see cref="ElectionOptionsValidator"/> reports all violations together.
 /// </remarks>
 public sealed class ElectionOptions
@@ -13,7 +15,7 @@ public sealed class ElectionOptions
     /// Gets or sets the name of the node: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. The default is the host
     /// name or, under Aspire, the replica name, such as <c>api-1</c>.
     /// </summary>
-    public string NodeId { get; set; } = DefaultNodeId.Of(Environment.GetEnvironmentVariable);
+    public string NodeId { get; set; } = DefaultNodeId.FromEnvironment(Environment.GetEnvironmentVariable);
 
     /// <summary>
     /// Gets or sets the hosting environment's name for this service instance, which the election page and commands use
@@ -24,7 +26,7 @@ public sealed class ElectionOptions
     /// <c>NODE_NAME</c> environment variables, the default is built from them. Otherwise the default is null and the
     /// incarnation is only the nonce.
     /// </remarks>
-    public string? InstanceId { get; set; } = DefaultNodeId.PlaceOf(Environment.GetEnvironmentVariable);
+    public string? InstanceId { get; set; } = DefaultNodeId.GetPodLocation(Environment.GetEnvironmentVariable);
 
     /// <summary>
     /// Gets or sets the node's priority. Higher values are preferred, and only a strictly higher priority preempts a
@@ -123,13 +125,18 @@ public sealed class ElectionOptions
     /// Unfenced external work that the old leader started, such as an HTTP call or a child process, may still be
     /// running when the next leader starts.
     /// </remarks>
-    public bool ReplacesDeadAtOnce { get; set; } = true;
+    public bool FailoverOnProcessExit { get; set; } = true;
+
+    /// <summary>The previous name of <see cref="FailoverOnProcessExit"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public bool ReplacesDeadAtOnce { get => FailoverOnProcessExit; set => FailoverOnProcessExit = value; }
 
     /// <summary>
     /// Gets or sets a value indicating whether, on Redis, a leader is replaced as soon as its connection closes. Other
     /// stores ignore it, and <see cref="FailoverOnDisconnect"/>, which explains the trade-off, overrides it. The
     /// default is false.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool ReplacesDisconnectedAtOnce { get; set; }
 
     /// <summary>
@@ -171,5 +178,9 @@ public sealed class ElectionOptions
     /// The warm-up runs two terms of a separate in-memory election while the host's nodes wait in the queue. It runs
     /// once per host, takes a fraction of a second on one core and emits no logs or telemetry.
     /// </remarks>
-    public bool Rehearses { get; set; } = true;
+    public bool WarmUp { get; set; } = true;
+
+    /// <summary>The previous name of <see cref="WarmUp"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public bool Rehearses { get => WarmUp; set => WarmUp = value; }
 }

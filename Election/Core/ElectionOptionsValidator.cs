@@ -19,16 +19,24 @@ public sealed record ElectionOptionsProblem(string Setting, string Value, string
 public sealed partial class ElectionOptionsValidator : IValidateOptions<ElectionOptions>
 {
     /// <summary>Describes the valid names in error messages.</summary>
-    internal const string Names = "1 to 128 characters of A-Z a-z 0-9 . _ -";
+    internal const string NameRule = "1 to 128 characters of A-Z a-z 0-9 . _ -";
 
     /// <summary>Gets the minimum lease duration, 100 ms.</summary>
-    public static TimeSpan ShortestLease { get; } = TimeSpan.FromMilliseconds(100);
+    public static TimeSpan MinLeaseDuration { get; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The previous name of <see cref="MinLeaseDuration"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static TimeSpan ShortestLease => MinLeaseDuration;
 
     /// <summary>
     /// Gets the maximum for any duration, 24 hours. A longer value is assumed to be an error, and its multiples could
     /// overflow a timestamp.
     /// </summary>
-    public static TimeSpan LongestDuration { get; } = TimeSpan.FromHours(24);
+    public static TimeSpan MaxDuration { get; } = TimeSpan.FromHours(24);
+
+    /// <summary>The previous name of <see cref="MaxDuration"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static TimeSpan LongestDuration => MaxDuration;
 
     /// <inheritdoc/>
     public ValidateOptionsResult Validate(string? name, ElectionOptions options)
@@ -46,34 +54,34 @@ public sealed partial class ElectionOptionsValidator : IValidateOptions<Election
     {
         ArgumentNullException.ThrowIfNull(options);
         var problems = new List<ElectionOptionsProblem>();
-        Check(IsName(election), "Election", Quote(election), Names);
-        Check(IsName(options.NodeId), nameof(options.NodeId), Quote(options.NodeId), Names);
+        Check(IsName(election), "Election", Quote(election), NameRule);
+        Check(IsName(options.NodeId), nameof(options.NodeId), Quote(options.NodeId), NameRule);
         Check(options.InstanceId is null or "" || IsName(options.InstanceId), nameof(options.InstanceId),
-            Quote(options.InstanceId), Names);
-        var beyond = Durations(options).Where(d => d.Value > LongestDuration || d.Value < -LongestDuration).ToList();
-        foreach (var (setting, value) in beyond)
-            Check(false, setting, Text(value!.Value), "at most 24h, and not below 0");
+            Quote(options.InstanceId), NameRule);
+        var outOfRange = Durations(options).Where(d => d.Value > MaxDuration || d.Value < -MaxDuration).ToList();
+        foreach (var (setting, value) in outOfRange)
+            Check(false, setting, Format(value!.Value), "at most 24h, and not below 0");
         // Skip the remaining checks: values derived from an out-of-range duration could overflow and would only repeat
         // the problem.
-        if (beyond.Count > 0)
+        if (outOfRange.Count > 0)
             return problems;
 
-        var times = LeadershipTimes.From(options);
-        Check(times.Lease >= ShortestLease, nameof(options.LeaseDuration), Text(times.Lease), "at least 100ms");
-        Check(times.Margin >= TimeSpan.Zero && times.Margin < times.Lease, nameof(options.Margin), Text(times.Margin),
-            $"from 0 to below the lease duration of {Text(times.Lease)}");
-        Check(times.RenewPeriod > TimeSpan.Zero && times.RenewPeriod <= times.Trust / 2, nameof(options.RenewPeriod),
-            Text(times.RenewPeriod), $"above 0, at most {Text(times.Trust / 2)}: half of the lease duration minus the margin");
-        Check(times.RetryPeriod > TimeSpan.Zero && times.RetryPeriod < times.Lease, nameof(options.RetryPeriod),
-            Text(times.RetryPeriod), $"above 0, below the lease duration of {Text(times.Lease)}");
-        Check(times.DrainLimit >= TimeSpan.Zero, nameof(options.DrainLimit), Text(times.DrainLimit), "0 or more");
-        Check(times.NodeTimeout > times.Lease, nameof(options.NodeTimeout), Text(times.NodeTimeout),
-            $"above the lease duration of {Text(times.Lease)}");
+        var times = ElectionDurations.From(options);
+        Check(times.LeaseDuration >= MinLeaseDuration, nameof(options.LeaseDuration), Format(times.LeaseDuration), "at least 100ms");
+        Check(times.Margin >= TimeSpan.Zero && times.Margin < times.LeaseDuration, nameof(options.Margin), Format(times.Margin),
+            $"from 0 to below the lease duration of {Format(times.LeaseDuration)}");
+        Check(times.RenewPeriod > TimeSpan.Zero && times.RenewPeriod <= times.TrustDuration / 2, nameof(options.RenewPeriod),
+            Format(times.RenewPeriod), $"above 0, at most {Format(times.TrustDuration / 2)}: half of the lease duration minus the margin");
+        Check(times.RetryPeriod > TimeSpan.Zero && times.RetryPeriod < times.LeaseDuration, nameof(options.RetryPeriod),
+            Format(times.RetryPeriod), $"above 0, below the lease duration of {Format(times.LeaseDuration)}");
+        Check(times.DrainLimit >= TimeSpan.Zero, nameof(options.DrainLimit), Format(times.DrainLimit), "0 or more");
+        Check(times.NodeTimeout > times.LeaseDuration, nameof(options.NodeTimeout), Format(times.NodeTimeout),
+            $"above the lease duration of {Format(times.LeaseDuration)}");
         return problems;
 
-        void Check(bool holds, string setting, string value, string allowed)
+        void Check(bool isValid, string setting, string value, string allowed)
         {
-            if (!holds)
+            if (!isValid)
                 problems.Add(new ElectionOptionsProblem(setting, value, allowed));
         }
     }
@@ -91,7 +99,7 @@ public sealed partial class ElectionOptionsValidator : IValidateOptions<Election
 
     private static string Quote(string? value) => $"'{value}'";
 
-    private static string Text(TimeSpan duration) => duration.TotalSeconds >= 1 || duration <= TimeSpan.Zero
+    private static string Format(TimeSpan duration) => duration.TotalSeconds >= 1 || duration <= TimeSpan.Zero
         ? string.Create(CultureInfo.InvariantCulture, $"{duration.TotalSeconds:0.###}s")
         : string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0.###}ms");
 

@@ -15,7 +15,7 @@ public static class FencingToken
     /// The year 2100 in microseconds. A later clock value is wrong, and using it once would permanently leave too few
     /// tokens.
     /// </summary>
-    private const long LatestClock = 4_102_444_800_000_000;
+    private const long MaxClockMicroseconds = 4_102_444_800_000_000;
 
     /// <summary>
     /// Computes the next token. It is greater than both the stored token and the highest token that the candidate has
@@ -31,7 +31,7 @@ public static class FencingToken
     /// The next token, which is at least 1 if no argument is negative. It is not checked against <see cref="Max"/>.
     /// </returns>
     public static long Next(long stored, long seen, long microseconds) =>
-        Math.Max(Math.Max(stored, seen) + 1, microseconds > LatestClock ? 0 : microseconds);
+        Math.Max(Math.Max(stored, seen) + 1, microseconds > MaxClockMicroseconds ? 0 : microseconds);
 
     internal static long NextAt(long stored, long seen, DateTimeOffset now) =>
         Next(stored, seen, (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);

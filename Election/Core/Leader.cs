@@ -18,13 +18,13 @@ public sealed record Leader(string NodeId, string Incarnation, string? Address, 
     /// Gets the leader's node ID. If another application wrote the lease, this is the value that it stored, reduced to
     /// one line.
     /// </summary>
-    public string NodeId { get; init; } = ForeignText.Line(NodeId);
+    public string NodeId { get; init; } = UntrustedText.Line(NodeId);
 
     /// <summary>Gets the leader's absolute URL, or null if it has none.</summary>
-    public string? Address { get; init; } = ForeignText.Line(Address);
+    public string? Address { get; init; } = UntrustedText.Line(Address);
 
     /// <summary>Returns whether this leader is the given incarnation of a node.</summary>
-    internal bool IsOf(CandidateId id) => NodeId == id.NodeId && Incarnation == id.Incarnation;
+    internal bool Matches(CandidateId id) => NodeId == id.NodeId && Incarnation == id.Incarnation;
 
     /// <summary>
     /// Returns whether both describe the same term. The token alone is not enough, because a store without a clock can

@@ -13,9 +13,9 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     private readonly ElectionThreads _threads;
     private readonly TimeProvider _clock;
     private readonly ILeadershipOwner _owner;
-    private LateCancellation _resigning;
-    private LateCancellation _lost;
-    private Completion _told;
+    private LazyCancellation _resigning;
+    private LazyCancellation _lost;
+    private LazyCompletion _endNotified;
     private int _holders;
     private int _stopReason = -1;
     private int _lossReason = -1;
@@ -113,7 +113,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     internal bool Extend(long trustedUntil) => _window.Extend(trustedUntil);
 
     /// <summary>Completes after all listeners have been notified that this leadership ended.</summary>
-    internal Task Told => _told.Task;
+    internal Task EndNotified => _endNotified.Task;
 
     /// <summary>
     /// The timestamp at which <see cref="End"/> must be called, or <see cref="long.MinValue"/> once it has been.
@@ -122,9 +122,9 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// </summary>
     internal long EndDueAt => EndedBecause is null ? Math.Max(_window.Until, 0) : long.MinValue;
 
-    long IDeadline.EndDueAt => EndDueAt;
+    long IDeadline.ExpiresAt => EndDueAt;
 
-    void IDeadline.EndOnTime() => End(LossReason.Expired);
+    void IDeadline.Expire() => End(LossReason.Expired);
 
     /// <summary>The time since this node became the leader.</summary>
     internal TimeSpan Age => _clock.GetElapsedTime(StartedAt);
@@ -143,9 +143,9 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// <summary>
     /// Why the work was signaled to stop, or null if it was not. The leadership may still end for a different reason.
     /// </summary>
-    internal LossReason? ToldToStopBecause => Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;
+    internal LossReason? StopReason => Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;
 
-    internal void TellToStop(LossReason reason)
+    internal void SignalStop(LossReason reason)
     {
         if (Interlocked.CompareExchange(ref _stopReason, (int)reason, -1) == -1)
             _resigning.Cancel(_threads);
@@ -169,9 +169,9 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         finally
         {
             // The work must be canceled even if the application's logger or a listener threw.
-            TellToStop(reason);
+            SignalStop(reason);
             _lost.Cancel(_threads);
-            _told.Set();
+            _endNotified.Set();
         }
 
         return true;

@@ -26,5 +26,5 @@ public sealed record Member(
     DateTimeOffset LastHeartbeat = default)
 {
     /// <summary>Gets the node's absolute URL, or null if it has none.</summary>
-    public string? Address { get; init; } = ForeignText.Line(Address);
+    public string? Address { get; init; } = UntrustedText.Line(Address);
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AspireElection;
 
 /// <summary>
@@ -23,7 +25,11 @@ public sealed class StoreUnavailableException : Exception
     /// retrying cannot succeed until it is granted. The default is false. Only the Kubernetes store sets it, after 5
     /// seconds of denials.
     /// </summary>
-    public bool RightIsMissing { get; init; }
+    public bool IsPermissionDenied { get; init; }
+
+    /// <summary>The previous name of <see cref="IsPermissionDenied"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public bool RightIsMissing { get => IsPermissionDenied; init => IsPermissionDenied = value; }
 
     /// <summary>
     /// Whether the server responds, but cannot host leases safely. Other requests to it may still succeed.

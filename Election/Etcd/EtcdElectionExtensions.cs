@@ -27,7 +27,7 @@ public static class EtcdElectionExtensions
             return election.UseEtcd(EtcdOptions.Parse(connectionString).WithPrefix(keyPrefix));
         return election.UseStore(services => new EtcdStore(
             EtcdOptions.Parse(services.GetService<IConfiguration>()?.GetConnectionString(connectionString) ?? throw new InvalidOperationException(
-                $"The host's configuration has no connection string named {ForeignText.Name(connectionString)}. Add it as ConnectionStrings:NAME, or pass an address that starts with http:// or https://.")).WithPrefix(keyPrefix),
+                $"The host's configuration has no connection string named {UntrustedText.Name(connectionString)}. Add it as ConnectionStrings:NAME, or pass an address that starts with http:// or https://.")).WithPrefix(keyPrefix),
             BootClock.Instance));
     }
 

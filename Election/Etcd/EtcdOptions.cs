@@ -4,7 +4,7 @@ namespace AspireElection.Stores.Etcd;
 public sealed class EtcdOptions
 {
     /// <summary>Describes the connection string format, for error messages.</summary>
-    internal const string Allowed =
+    internal const string FormatHelp =
         "http://host:2379, several separated by commas, with user:password@ or ;Username=…;Password=…, for https also ;CaFile=…;CertificateFile=…;KeyFile=…";
 
     /// <summary>
@@ -45,7 +45,7 @@ public sealed class EtcdOptions
     /// The prefix does not end with a colon, or contains characters other than letters, digits and <c>. _ -</c> before
     /// the colon.
     /// </exception>
-    public string KeyPrefix { get; init => field = KeyPrefixes.Checked(value); } = "";
+    public string KeyPrefix { get; init => field = KeyPrefixes.Validate(value); } = "";
 
     internal EtcdOptions WithPrefix(string keyPrefix) => new()
     {
@@ -72,35 +72,35 @@ public sealed class EtcdOptions
     {
         ArgumentNullException.ThrowIfNull(connectionString);
         var parts = connectionString.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var words = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        var settings = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var part in parts.Skip(1))
         {
-            if (part.Split('=', 2) is not [var name, { Length: > 0 } value] || !IsKnown(name.Trim()) || !words.TryAdd(name.Trim(), value.Trim()))
-                throw NotReadable();
+            if (part.Split('=', 2) is not [var name, { Length: > 0 } value] || !IsKnown(name.Trim()) || !settings.TryAdd(name.Trim(), value.Trim()))
+                throw CreateFormatError();
         }
 
-        var (user, password) = (words.GetValueOrDefault("Username"), words.GetValueOrDefault("Password"));
+        var (user, password) = (settings.GetValueOrDefault("Username"), settings.GetValueOrDefault("Password"));
         var endpoints = new List<Uri>();
         foreach (var text in parts.FirstOrDefault()?.Split(',', StringSplitOptions.TrimEntries) ?? [])
         {
             if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https") || uri.Host.Length == 0 ||
                 uri.PathAndQuery is not ("/" or "") || uri.Fragment.Length > 0)
-                throw NotReadable();
+                throw CreateFormatError();
             if (uri.UserInfo.Split(':', 2) is [{ Length: > 0 } name, .. var rest])
                 (user, password) = (Uri.UnescapeDataString(name), rest.Length == 0 ? password : Uri.UnescapeDataString(rest[0]));
             endpoints.Add(new UriBuilder(uri.Scheme, uri.Host, Port(text, uri)).Uri);
         }
 
         if (endpoints.Count == 0)
-            throw NotReadable();
+            throw CreateFormatError();
         return new EtcdOptions
         {
             Endpoints = endpoints,
             Username = user,
             Password = password,
-            CaFile = words.GetValueOrDefault("CaFile"),
-            CertificateFile = words.GetValueOrDefault("CertificateFile"),
-            KeyFile = words.GetValueOrDefault("KeyFile"),
+            CaFile = settings.GetValueOrDefault("CaFile"),
+            CertificateFile = settings.GetValueOrDefault("CertificateFile"),
+            KeyFile = settings.GetValueOrDefault("KeyFile"),
         };
     }
 
@@ -114,5 +114,5 @@ public sealed class EtcdOptions
     private static int Port(string text, Uri uri) =>
         uri.IsDefaultPort && !text.TrimEnd('/').EndsWith($":{uri.Port}", StringComparison.Ordinal) ? 2379 : uri.Port;
 
-    private static FormatException NotReadable() => new($"The etcd connection string is invalid; expected {Allowed}.");
+    private static FormatException CreateFormatError() => new($"The etcd connection string is invalid; expected {FormatHelp}.");
 }

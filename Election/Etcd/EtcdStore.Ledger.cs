@@ -8,7 +8,7 @@ namespace AspireElection.Stores.Etcd;
 public sealed partial class EtcdStore
 {
     /// <summary>An attempt only fails if a concurrent write changed the fence or the target key.</summary>
-    private const int MostRounds = 100;
+    private const int MaxWriteAttempts = 100;
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
@@ -16,15 +16,15 @@ public sealed partial class EtcdStore
     {
         using var detached = CallerContext.Leave();
         var root = EtcdKeys.Ledger(election);
-        var answer = await _calls.DoAsync(Txn.Of(Txn.GetAll(root + prefix)), cancellationToken);
-        return answer.KeysOf(0).ToDictionary(k => k.Key[root.Length..], k => k.Value, StringComparer.Ordinal);
+        var response = await _client.ExecuteAsync(Txn.Of(Txn.GetAll(root + prefix)), cancellationToken);
+        return response.KeysOf(0).ToDictionary(k => k.Key[root.Length..], k => k.Value, StringComparer.Ordinal);
     }
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        await WriteAsync(term, EtcdKeys.Ledger(term.Election) + key, _ => value, repeatable: true, cancellationToken);
+        await WriteAsync(term, EtcdKeys.Ledger(term.Election) + key, _ => value, isIdempotent: true, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -35,8 +35,8 @@ public sealed partial class EtcdStore
         await WriteAsync(
             term,
             EtcdKeys.Log(term.Election, log),
-            before => JsonSerializer.Serialize(Entries(before).Append(entry).TakeLast(keep)),
-            repeatable: false,
+            previous => JsonSerializer.Serialize(ParseEntries(previous).Append(entry).TakeLast(keep)),
+            isIdempotent: false,
             cancellationToken);
     }
 
@@ -44,45 +44,45 @@ public sealed partial class EtcdStore
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        var answer = await _calls.DoAsync(Txn.Of(Txn.Get(EtcdKeys.Log(election, log))), cancellationToken);
-        return Entries(answer.KeyOf(0).Value);
+        var response = await _client.ExecuteAsync(Txn.Of(Txn.Get(EtcdKeys.Log(election, log))), cancellationToken);
+        return ParseEntries(response.KeyOf(0).Value);
     }
 
     /// <summary>
     /// Writes a value that is computed from the current one, unless a newer term has fenced this term off.
     /// </summary>
     private async ValueTask WriteAsync(
-        Term term, string target, Func<string?, string> value, bool repeatable, CancellationToken cancellationToken)
+        Term term, string target, Func<string?, string> value, bool isIdempotent, CancellationToken cancellationToken)
     {
         var fenceKey = EtcdKeys.Fence(term.Election);
-        var own = new Fence(term.Token, term.Candidate).ToString();
+        var ownFence = new Fence(term.Token, term.Candidate).ToString();
         // A leader's handover note is written concurrently with the release, which may already have started the
         // successor's term.
-        var note = EtcdKeys.Ledger(term.Election) + ILedger.HandOverKey;
-        var isNote = target == note || target.StartsWith(note + "/", StringComparison.Ordinal);
-        var seen = await _calls.DoAsync(Txn.Of(Txn.Get(fenceKey), Txn.Get(target)), cancellationToken);
-        for (var round = 1; round <= MostRounds; round++)
+        var noteKey = EtcdKeys.Ledger(term.Election) + ILedger.HandoverKey;
+        var isNote = target == noteKey || target.StartsWith(noteKey + "/", StringComparison.Ordinal);
+        var response = await _client.ExecuteAsync(Txn.Of(Txn.Get(fenceKey), Txn.Get(target)), cancellationToken);
+        for (var attempt = 1; attempt <= MaxWriteAttempts; attempt++)
         {
-            var (fence, before) = (seen.KeyOf(0), seen.KeyOf(1));
-            var refused = Fence.Parse(fence.Value) is { } held && held.Refuses(term) ? held : (Fence?)null;
+            var (fence, previous) = (response.KeyOf(0), response.KeyOf(1));
+            var refused = Fence.Parse(fence.Value) is { } held && held.Rejects(term) ? held : (Fence?)null;
             if (refused is { } newer && !(isNote && newer.Follows(term)))
                 throw new StaleTermException(term);
             var write = new Txn()
                 .IfModified(fenceKey, fence.Modified)
                 // A write that hung on one member and was retried on another can still arrive after later writes.
-                .IfModified(target, before.Modified)
-                .Then(Txn.Put(target, value(before.Value)))
+                .IfModified(target, previous.Modified)
+                .Then(Txn.Put(target, value(previous.Value)))
                 .Else(Txn.Get(fenceKey), Txn.Get(target));
-            if (refused is null && fence.Value != own)
-                write.Then(Txn.Put(fenceKey, own));
-            seen = await _calls.DoAsync(write, cancellationToken, repeatable: repeatable);
-            if (seen.Content.Succeeded)
+            if (refused is null && fence.Value != ownFence)
+                write.Then(Txn.Put(fenceKey, ownFence));
+            response = await _client.ExecuteAsync(write, cancellationToken, isIdempotent: isIdempotent);
+            if (response.Content.Succeeded)
                 return;
         }
 
         throw new StoreUnavailableException(
-            $"etcd: a ledger write of election '{term.Election}' conflicted with concurrent writes {MostRounds} times; check what else writes to its keys");
+            $"etcd: a ledger write of election '{term.Election}' conflicted with concurrent writes {MaxWriteAttempts} times; check what else writes to its keys");
     }
 
-    private static List<string> Entries(string? log) => log is { Length: > 0 } ? JsonSerializer.Deserialize<List<string>>(log)! : [];
+    private static List<string> ParseEntries(string? log) => log is { Length: > 0 } ? JsonSerializer.Deserialize<List<string>>(log)! : [];
 }

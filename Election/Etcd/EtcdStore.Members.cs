@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Etcd;
 public sealed partial class EtcdStore
 {
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), DateTimeOffset> _joined = new();
-    private readonly ConcurrentDictionary<string, SilentMembers<long>> _silent = new();
+    private readonly ConcurrentDictionary<string, HeartbeatTracker<long>> _unresponsive = new();
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
@@ -20,31 +20,31 @@ public sealed partial class EtcdStore
         if (!_joined.TryGetValue((self.Election, self.Id), out var joined))
         {
             // Another client of this incarnation may have joined before.
-            var before = await _calls.DoAsync(Txn.Of(Txn.Get(key)), cancellationToken);
-            joined = _joined[(self.Election, self.Id)] = Parse(self.Election, before.KeyOf(0))?.Joined ?? _calls.Time.Now;
+            var before = await _client.ExecuteAsync(Txn.Of(Txn.Get(key)), cancellationToken);
+            joined = _joined[(self.Election, self.Id)] = Parse(self.Election, before.KeyOf(0))?.Joined ?? _client.Time.Now;
         }
 
         var record = new JsonObject
         {
             ["joined"] = joined.ToUnixTimeMilliseconds(),
-            ["beat"] = _calls.Time.Now.ToUnixTimeMilliseconds(),
+            ["beat"] = _client.Time.Now.ToUnixTimeMilliseconds(),
             ["role"] = (int)self.Role,
             ["priority"] = self.Priority,
             ["term"] = self.Term,
             ["address"] = self.Address,
         };
-        var answer = await _calls.DoAsync(
-            Txn.Of([Txn.Put(key, record.ToJsonString()), Txn.GetAll(EtcdKeys.Members(self.Election)), .. SeatLook.Operations(self.Election, first: 1)]),
+        var response = await _client.ExecuteAsync(
+            Txn.Of([Txn.Put(key, record.ToJsonString()), Txn.GetAll(EtcdKeys.Members(self.Election)), .. LeaseSnapshot.Operations(self.Election, limit: 1)]),
             cancellationToken);
-        CacheOf(self.Election).Hear(SeatLook.Of(answer, 2));
-        return HearMembers(self.Election, answer.KeysOf(1));
+        GetCache(self.Election).Update(LeaseSnapshot.Of(response, 2));
+        return RecordMembers(self.Election, response.KeysOf(1));
     }
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return HearMembers(election, (await _calls.DoAsync(Txn.Of(Txn.GetAll(EtcdKeys.Members(election))), cancellationToken)).KeysOf(0));
+        return RecordMembers(election, (await _client.ExecuteAsync(Txn.Of(Txn.GetAll(EtcdKeys.Members(election))), cancellationToken)).KeysOf(0));
     }
 
     /// <inheritdoc/>
@@ -52,7 +52,7 @@ public sealed partial class EtcdStore
     {
         using var detached = CallerContext.Leave();
         _joined.TryRemove((election, id), out _);
-        await _calls.DoAsync(Txn.Of(Txn.Delete(EtcdKeys.Member(election, id))), cancellationToken);
+        await _client.ExecuteAsync(Txn.Of(Txn.Delete(EtcdKeys.Member(election, id))), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -61,23 +61,23 @@ public sealed partial class EtcdStore
         using var detached = CallerContext.Leave();
         var removed = 0;
         await ListAsync(election, cancellationToken);
-        foreach (var (key, modified) in Silent(election).For(nodeTimeout))
+        foreach (var (key, modified) in GetUnresponsiveMembers(election).GetStale(nodeTimeout))
         {
             // The member may have sent a heartbeat in the meantime.
             var removal = new Txn().IfModified(key, modified).Then(Txn.Delete(key));
-            if ((await _calls.DoAsync(removal, cancellationToken)).Content.Succeeded)
+            if ((await _client.ExecuteAsync(removal, cancellationToken)).Content.Succeeded)
                 removed++;
         }
 
         return removed;
     }
 
-    private SilentMembers<long> Silent(string election) => _silent.GetOrAdd(election, static (_, clock) => new(clock), _clock);
+    private HeartbeatTracker<long> GetUnresponsiveMembers(string election) => _unresponsive.GetOrAdd(election, static (_, clock) => new(clock), _clock);
 
-    private Member[] HearMembers(string election, List<KeyValue> keys)
+    private Member[] RecordMembers(string election, List<KeyValue> keys)
     {
         var members = keys.ConvertAll(k => (k.Key, k.Modified, Member: Parse(election, k)));
-        Silent(election).Saw(members.Select(m => (m.Key, m.Modified, _calls.Time.Now - m.Member?.LastHeartbeat)));
+        GetUnresponsiveMembers(election).Update(members.Select(m => (m.Key, m.Modified, _client.Time.Now - m.Member?.LastHeartbeat)));
         return members.Select(m => m.Member).OfType<Member>().Ranked();
     }
 

@@ -18,12 +18,12 @@ namespace AspireElection.Stores.Etcd;
 public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
 {
     private readonly TimeProvider _clock;
-    private readonly EtcdCalls _calls;
+    private readonly EtcdClient _client;
     private readonly Observations _observations;
-    private readonly ConcurrentDictionary<string, SeatCache> _caches = new();
-    private readonly HeldTerms<HeldSeat> _held = new();
+    private readonly ConcurrentDictionary<string, LeaseCache> _caches = new();
+    private readonly HeldTerms<HeldLease> _held = new();
     private readonly Lock _gate = new();
-    private WatchStream? _terms;
+    private WatchStream? _termsWatch;
 
     /// <summary>Creates an etcd store. It does not contact the server until the first call.</summary>
     public EtcdStore(EtcdOptions options)
@@ -48,10 +48,10 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(clock);
         if (options.Endpoints.Count == 0)
-            throw new ArgumentException($"No etcd endpoint is configured; expected {EtcdOptions.Allowed}", nameof(options));
+            throw new ArgumentException($"No etcd endpoint is configured; expected {EtcdOptions.FormatHelp}", nameof(options));
         _clock = clock;
-        _calls = new EtcdCalls(options, clock, connect);
-        _observations = new Observations(Kind, seat => new EtcdSeatWatch(_calls, clock, CacheOf(seat.Election), Terms, seat));
+        _client = new EtcdClient(options, clock, connect);
+        _observations = new Observations(Kind, observed => new EtcdLeaseWatch(_client, clock, GetCache(observed.Election), GetTermsWatch, observed));
     }
 
     /// <inheritdoc/>
@@ -71,9 +71,9 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
         ArgumentNullException.ThrowIfNull(candidacy);
         // A term that timed out was neither released nor reported as lost by a renewal, so its watch is still running.
         _held.RemoveAny(candidacy.Election, candidacy.Id)?.Dispose();
-        var place = new EtcdPlaceInLine(_calls, _clock, CacheOf(candidacy.Election), candidacy);
-        var grant = await LeaseWaiter.AcquireAsync(place, _clock, cancellationToken);
-        _held.Add(grant.Term, place.Seat!)?.Dispose();
+        var entry = new EtcdQueueEntry(_client, _clock, GetCache(candidacy.Election), candidacy);
+        var grant = await LeaseWaiter.AcquireAsync(entry, _clock, cancellationToken);
+        _held.Add(grant.Term, entry.Held!)?.Dispose();
         return grant;
     }
 
@@ -81,28 +81,28 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        if (_held.Of(term) is not { } seat)
+        if (_held.Find(term) is not { } heldLease)
             return RenewAnswer.Lost;
-        var answer = await seat.RenewAsync(leaseDuration, cancellationToken);
-        if (answer == RenewAnswer.Lost && _held.Remove(term) is not null)
-            _ = seat.AbandonAsync();
-        return answer;
+        var result = await heldLease.RenewAsync(leaseDuration, cancellationToken);
+        if (result == RenewAnswer.Lost && _held.Remove(term) is not null)
+            _ = heldLease.AbandonAsync();
+        return result;
     }
 
     /// <inheritdoc/>
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        if (_held.Remove(term) is { } seat)
+        if (_held.Remove(term) is { } heldLease)
         {
-            await seat.ReleaseAsync(cancellationToken);
+            await heldLease.ReleaseAsync(cancellationToken);
             return;
         }
 
         // The term belongs to another process that has exited. Release it as its holder would have.
-        var look = await _calls.DoAsync(Txn.Of(Txn.Get(EtcdKeys.Term(term.Election))), cancellationToken);
-        if (TermRecord.Parse(look.KeyOf(0).Value) is { Released: false } record && record.Holder == term.Candidate && record.Token == term.Token)
-            await _calls.GiveBackAsync(term.Election, record, naming: null, cancellationToken);
+        var response = await _client.ExecuteAsync(Txn.Of(Txn.Get(EtcdKeys.Term(term.Election))), cancellationToken);
+        if (TermRecord.Parse(response.KeyOf(0).Value) is { Released: false } record && record.Holder == term.Candidate && record.Token == term.Token)
+            await _client.ReleaseAsync(term.Election, record, handover: null, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -113,43 +113,43 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
     public ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
-        foreach (var seat in _held.All)
-            seat.Dispose();
+        foreach (var heldLease in _held.All)
+            heldLease.Dispose();
         lock (_gate)
-            _terms?.Dispose();
-        _calls.Dispose();
+            _termsWatch?.Dispose();
+        _client.Dispose();
         return ValueTask.CompletedTask;
     }
 
     /// <summary>
     /// Returns how many waiting candidates the leader in this process knows of, or -1 if there is no leader.
     /// </summary>
-    internal int KnownBehind(string election) => _held.All.FirstOrDefault(s => s.Term.Election == election)?.KnownBehind ?? -1;
+    internal int GetKnownWaiterCount(string election) => _held.All.FirstOrDefault(s => s.Term.Election == election)?.KnownWaiterCount ?? -1;
 
-    private SeatCache CacheOf(string election) => _caches.GetOrAdd(election, static (_, clock) => new SeatCache(clock), _clock);
+    private LeaseCache GetCache(string election) => _caches.GetOrAdd(election, static (_, clock) => new LeaseCache(clock), _clock);
 
     /// <summary>
     /// Returns the shared watch on the term records of all elections, and restarts it if it has failed.
     /// </summary>
-    private WatchStream Terms()
+    private WatchStream GetTermsWatch()
     {
         lock (_gate)
         {
-            if (_terms is null or { Trouble: not null })
-                _terms = new WatchStream(_calls, EtcdKeys.Terms, 0, Hear, WakeAll);
-            return _terms;
+            if (_termsWatch is null or { Error: not null })
+                _termsWatch = new WatchStream(_client, EtcdKeys.Terms, 0, OnTermChanged, WakeAll);
+            return _termsWatch;
         }
     }
 
-    private void Hear(WatchEvent told)
+    private void OnTermChanged(WatchEvent change)
     {
-        if (_caches.TryGetValue(told.Key.Key[EtcdKeys.Terms.Length..], out var news))
-            news.Hear(told);
+        if (_caches.TryGetValue(change.Key.Key[EtcdKeys.Terms.Length..], out var cache))
+            cache.Update(change);
     }
 
     private void WakeAll()
     {
-        foreach (var news in _caches.Values)
-            news.WakeAll();
+        foreach (var cache in _caches.Values)
+            cache.WakeAll();
     }
 }

@@ -5,7 +5,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// <summary>The address and credentials of a Kubernetes API server, and the namespace of the Leases.</summary>
 public sealed class KubernetesOptions
 {
-    private const string HowTo = "run in a pod with a service account, or provide a kubeconfig (KUBECONFIG, or ~/.kube/config)";
+    private const string ConfigurationAdvice = "run in a pod with a service account, or provide a kubeconfig (KUBECONFIG, or ~/.kube/config)";
 
     internal KubernetesOptions(KubernetesClientConfiguration configuration, string? space = null)
     {
@@ -16,7 +16,7 @@ public sealed class KubernetesOptions
         configuration.FirstMessageHandlerSetup = static handler =>
         {
             var sockets = (SocketsHttpHandler)handler;
-            sockets.ConnectTimeout = RequestBound.Longest;
+            sockets.ConnectTimeout = RequestTimeout.Max;
             // The election creates its own spans. HTTP tracing would add a trace for every renewal, and one that lasts
             // minutes for every watch.
             sockets.ActivityHeadersPropagator = null;
@@ -43,30 +43,30 @@ public sealed class KubernetesOptions
     /// <exception cref="ArgumentException">No configuration was found, or it cannot be read.</exception>
     public static KubernetesOptions Read(string? kubeconfig = null, string? space = null)
     {
-        var named = Environment.GetEnvironmentVariable("KUBECONFIG") ?? "";
+        var kubeconfigVariable = Environment.GetEnvironmentVariable("KUBECONFIG") ?? "";
         try
         {
             var configuration =
-                kubeconfig is { Length: > 0 } && kubeconfig != named ? KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig)
+                kubeconfig is { Length: > 0 } && kubeconfig != kubeconfigVariable ? KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig)
                 // KUBECONFIG can list several files, which must be merged.
-                : named.Length > 0 ? KubernetesClientConfiguration.BuildDefaultConfig()
-                : KubernetesClientConfiguration.IsInCluster() ? OfPod()
+                : kubeconfigVariable.Length > 0 ? KubernetesClientConfiguration.BuildDefaultConfig()
+                : KubernetesClientConfiguration.IsInCluster() ? CreateInClusterConfiguration()
                 : KubernetesClientConfiguration.BuildConfigFromConfigFile();
             return new KubernetesOptions(configuration, space);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             // Invalid files, YAML, certificates and addresses each throw a different exception type.
-            throw new ArgumentException($"no usable Kubernetes configuration was found ({ForeignText.Line(exception.Message)}); {HowTo}", exception);
+            throw new ArgumentException($"no usable Kubernetes configuration was found ({UntrustedText.Line(exception.Message)}); {ConfigurationAdvice}", exception);
         }
     }
 
-    private static KubernetesClientConfiguration OfPod()
+    private static KubernetesClientConfiguration CreateInClusterConfiguration()
     {
         var configuration = KubernetesClientConfiguration.InClusterConfig();
         // The client's default provider reloads the file once a minute by the wall clock, so it would keep using an
         // expired token if that clock were set back.
-        configuration.TokenProvider = new ServiceAccountToken(ServiceAccountToken.OfPod);
+        configuration.TokenProvider = new ServiceAccountToken(ServiceAccountToken.PodTokenPath);
         return configuration;
     }
 
@@ -74,7 +74,7 @@ public sealed class KubernetesOptions
     public override string ToString()
     {
         var server = Uri.TryCreate(Configuration.Host, UriKind.Absolute, out var uri) && uri.UserInfo.Length > 0
-            ? KubernetesErrors.NameOf(uri)
+            ? KubernetesErrors.FormatAddress(uri)
             : Configuration.Host.TrimEnd('/');
         return $"{server}, namespace {Namespace}";
     }

@@ -25,7 +25,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// </remarks>
 public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
 {
-    private readonly ConcurrentDictionary<string, Leases> _elections = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ElectionLeases> _elections = new(StringComparer.Ordinal);
     private readonly Observations _observations;
     private readonly IKubernetes _client;
     private readonly bool _ownsClient;
@@ -70,7 +70,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         _clock = clock;
         _api = new LeaseApi(client, space, clock);
         _permissions = new Permissions(client, space, clock);
-        _observations = new Observations(Kind, seat => Of(seat.Election).Seat.Watch(seat));
+        _observations = new Observations(Kind, observed => GetLeases(observed.Election).Leader.Watch(observed));
     }
 
     /// <inheritdoc/>
@@ -89,7 +89,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         return await _permissions.AcquireAsync(
-            () => Of(candidacy.Election).Seat.AcquireAsync(candidacy, cancellationToken), cancellationToken);
+            () => GetLeases(candidacy.Election).Leader.AcquireAsync(candidacy, cancellationToken), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -97,7 +97,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
-        return Of(term.Election).Seat.RenewAsync(term, leaseDuration, cancellationToken);
+        return GetLeases(term.Election).Leader.RenewAsync(term, leaseDuration, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -105,7 +105,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
-        return Of(term.Election).Seat.ReleaseAsync(term, cancellationToken);
+        return GetLeases(term.Election).Leader.ReleaseAsync(term, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -117,35 +117,35 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
-        return Of(self.Election).Members.HeartbeatAsync(self, cancellationToken);
+        return GetLeases(self.Election).Members.HeartbeatAsync(self, cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return Of(election).Members.ListAsync(cancellationToken);
+        return GetLeases(election).Members.ListAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return Of(election).Members.LeaveAsync(id, cancellationToken);
+        return GetLeases(election).Members.LeaveAsync(id, cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return Of(election).Members.RemoveStaleAsync(nodeTimeout, cancellationToken);
+        return GetLeases(election).Members.RemoveStaleAsync(nodeTimeout, cancellationToken);
     }
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return (await Of(election).Ledger.ReadAsync(cancellationToken)).Read(prefix);
+        return (await GetLeases(election).Ledger.ReadAsync(cancellationToken)).Read(prefix);
     }
 
     /// <inheritdoc/>
@@ -153,7 +153,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
-        return Of(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value, repeatable: true, cancellationToken);
+        return GetLeases(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value, isIdempotent: true, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -162,14 +162,14 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        return Of(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep), repeatable: false, cancellationToken);
+        return GetLeases(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep), isIdempotent: false, cancellationToken);
     }
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return (await Of(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
+        return (await GetLeases(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
     }
 
     /// <summary>Closes the connections to the server. Leases that are still held are left to expire.</summary>
@@ -182,17 +182,17 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         return ValueTask.CompletedTask;
     }
 
-    private Leases Of(string election)
+    private ElectionLeases GetLeases(string election)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
         return _elections.GetOrAdd(election, static (name, api) =>
         {
-            var seat = new SeatCache(api, LeaseNames.Seat(name));
+            var cache = new LeaseCache(api, LeaseNames.Leader(name));
             var members = new MembersLease(api, LeaseNames.Members(name));
-            var line = new WaitingLine(members);
-            return new Leases(new LeaseSeat(api, name, seat, members, line), new MemberList(api, seat, members, line), new LedgerLease(api, name));
+            var queue = new WaitQueue(members);
+            return new ElectionLeases(new LeaderLease(api, name, cache, members, queue), new MemberList(api, cache, members, queue), new LedgerLease(api, name));
         }, _api);
     }
 
-    private sealed record Leases(LeaseSeat Seat, MemberList Members, LedgerLease Ledger);
+    private sealed record ElectionLeases(LeaderLease Leader, MemberList Members, LedgerLease Ledger);
 }

@@ -7,12 +7,12 @@ namespace AspireElection.Stores.Kubernetes;
 /// <summary>The stored form of an election's ledger: its contents and the latest term that wrote to it.</summary>
 internal sealed record LedgerText(int Version, long Token, CandidateId Holder, LedgerDocument Document)
 {
-    public const int Known = 1;
+    public const int CurrentVersion = 1;
 
     /// <summary>
     /// Whether a term is stale: a higher token has written, or the same token with a different holder.
     /// </summary>
-    public bool Refuses(Term term) => Token > term.Token || (Token == term.Token && Holder != term.Candidate);
+    public bool Rejects(Term term) => Token > term.Token || (Token == term.Token && Holder != term.Candidate);
 }
 
 /// <summary>
@@ -24,94 +24,94 @@ internal sealed class LedgerLease(LeaseApi api, string election)
     private const string Annotation = "aspire-election/ledger";
 
     /// <summary>Kubernetes allows 262,144 bytes of annotations, including their names.</summary>
-    private const int Longest = 260_000;
+    private const int MaxCompressedLength = 260_000;
 
     /// <summary>Guards against a decompression bomb written by another client.</summary>
-    private const int MostUnpacked = 16 * 1024 * 1024;
+    private const int MaxDecompressedBytes = 16 * 1024 * 1024;
 
     /// <summary>An attempt fails only if it conflicts with another node's write.</summary>
-    private const int MostRounds = 100;
+    private const int MaxAttempts = 100;
 
     private readonly string _name = LeaseNames.Ledger(election);
-    private readonly SemaphoreSlim _turn = new(1);
-    private V1Lease? _newest;
+    private readonly SemaphoreSlim _writeLock = new(1);
+    private V1Lease? _latest;
 
-    public async ValueTask<LedgerDocument> ReadAsync(CancellationToken cancellationToken) => Parse(await LookAsync(cancellationToken))?.Document ?? new([], []);
+    public async ValueTask<LedgerDocument> ReadAsync(CancellationToken cancellationToken) => Parse(await ReadLeaseAsync(cancellationToken))?.Document ?? new([], []);
 
-    public async ValueTask WriteAsync(Term term, Action<LedgerDocument> change, bool repeatable, CancellationToken cancellationToken)
+    public async ValueTask WriteAsync(Term term, Action<LedgerDocument> change, bool isIdempotent, CancellationToken cancellationToken)
     {
         // Writes from this process are serialized, because they would only conflict with each other.
-        await _turn.WaitAsync(cancellationToken);
+        await _writeLock.WaitAsync(cancellationToken);
         try
         {
-            var lease = _newest ?? await LookAsync(cancellationToken);
-            for (var round = 1; round <= MostRounds; round++)
+            var lease = _latest ?? await ReadLeaseAsync(cancellationToken);
+            for (var attempt = 1; attempt <= MaxAttempts; attempt++)
             {
-                var before = Parse(lease);
-                if (before?.Refuses(term) == true)
+                var previous = Parse(lease);
+                if (previous?.Rejects(term) == true)
                     throw new StaleTermException(term);
-                var document = before?.Document ?? new LedgerDocument([], []);
+                var document = previous?.Document ?? new LedgerDocument([], []);
                 change(document);
-                if (await ReplaceAsync(lease, new LedgerText(LedgerText.Known, term.Token, term.Candidate, document), repeatable, cancellationToken) is { } written)
+                if (await ReplaceAsync(lease, new LedgerText(LedgerText.CurrentVersion, term.Token, term.Candidate, document), isIdempotent, cancellationToken) is { } written)
                 {
-                    _newest = written;
+                    _latest = written;
                     return;
                 }
 
-                lease = await LookAsync(cancellationToken);
+                lease = await ReadLeaseAsync(cancellationToken);
             }
         }
         catch
         {
             // The cached Lease may be stale: this write may have been applied, or another term may have written.
-            _newest = null;
+            _latest = null;
             throw;
         }
         finally
         {
-            _turn.Release();
+            _writeLock.Release();
         }
 
         throw new StoreUnavailableException(
-            $"kubernetes: a write to the ledger of election '{term.Election}' conflicted {MostRounds} times; check what else writes to it");
+            $"kubernetes: a write to the ledger of election '{term.Election}' conflicted {MaxAttempts} times; check what else writes to it");
     }
 
-    private ValueTask<V1Lease?> ReplaceAsync(V1Lease? before, LedgerText ledger, bool repeatable, CancellationToken cancellationToken)
+    private ValueTask<V1Lease?> ReplaceAsync(V1Lease? previous, LedgerText ledger, bool isIdempotent, CancellationToken cancellationToken)
     {
         var annotations = new Dictionary<string, string> { [Annotation] = Compress(ledger) };
-        return before is null
-            ? api.CreateAsync(_name, annotations, new V1LeaseSpec(), RequestBound.Longest, cancellationToken, repeatable)
-            : api.PatchAsync(_name, Patches.Of(annotations!, before.Metadata.ResourceVersion), RequestBound.Longest, cancellationToken, repeatable);
+        return previous is null
+            ? api.CreateAsync(_name, annotations, new V1LeaseSpec(), RequestTimeout.Max, cancellationToken, isIdempotent)
+            : api.PatchAsync(_name, Patches.Create(annotations!, previous.Metadata.ResourceVersion), RequestTimeout.Max, cancellationToken, isIdempotent);
     }
 
-    private async ValueTask<V1Lease?> LookAsync(CancellationToken cancellationToken) =>
-        (await api.LookAsync(_name, RequestBound.Longest, cancellationToken)).Lease;
+    private async ValueTask<V1Lease?> ReadLeaseAsync(CancellationToken cancellationToken) =>
+        (await api.ReadAsync(_name, RequestTimeout.Max, cancellationToken)).Lease;
 
     private static string Compress(LedgerText ledger)
     {
-        using var packed = new MemoryStream();
-        using (var pack = new BrotliStream(packed, CompressionLevel.Fastest, leaveOpen: true))
-            JsonSerializer.Serialize(pack, ledger, LeaseJson.Default.LedgerText);
-        var text = Convert.ToBase64String(packed.GetBuffer(), 0, (int)packed.Length);
-        return text.Length <= Longest
+        using var compressed = new MemoryStream();
+        using (var compressor = new BrotliStream(compressed, CompressionLevel.Fastest, leaveOpen: true))
+            JsonSerializer.Serialize(compressor, ledger, LeaseJson.Default.LedgerText);
+        var text = Convert.ToBase64String(compressed.GetBuffer(), 0, (int)compressed.Length);
+        return text.Length <= MaxCompressedLength
             ? text
-            : throw new ArgumentException($"In Kubernetes, the compressed ledger of an election is limited to {Longest:N0} characters, but this write would make it {text.Length:N0}; store less data in it.");
+            : throw new ArgumentException($"In Kubernetes, the compressed ledger of an election is limited to {MaxCompressedLength:N0} characters, but this write would make it {text.Length:N0}; store less data in it.");
     }
 
-    private static ReadOnlySpan<byte> Unpack(string text)
+    private static ReadOnlySpan<byte> Decompress(string text)
     {
-        using var unpack = new BrotliStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
-        var unpacked = new byte[64 * 1024];
+        using var decompressor = new BrotliStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
+        var buffer = new byte[64 * 1024];
         for (var length = 0; ;)
         {
-            var read = unpack.Read(unpacked, length, unpacked.Length - length);
+            var read = decompressor.Read(buffer, length, buffer.Length - length);
             if (read == 0)
-                return unpacked.AsSpan(0, length);
+                return buffer.AsSpan(0, length);
             length += read;
-            if (length == MostUnpacked)
+            if (length == MaxDecompressedBytes)
                 throw new InvalidDataException("it is too large when decompressed");
-            if (length == unpacked.Length)
-                Array.Resize(ref unpacked, length * 2);
+            if (length == buffer.Length)
+                Array.Resize(ref buffer, length * 2);
         }
     }
 
@@ -121,14 +121,14 @@ internal sealed class LedgerLease(LeaseApi api, string election)
             return null;
         try
         {
-            if (JsonSerializer.Deserialize(Unpack(text), LeaseJson.Default.LedgerText) is { Version: LedgerText.Known } ledger)
+            if (JsonSerializer.Deserialize(Decompress(text), LeaseJson.Default.LedgerText) is { Version: LedgerText.CurrentVersion } ledger)
                 return ledger;
             throw new JsonException("it was written by a newer version");
         }
-        catch (Exception damage) when (damage is JsonException or FormatException or InvalidDataException or InvalidOperationException)
+        catch (Exception exception) when (exception is JsonException or FormatException or InvalidDataException or InvalidOperationException)
         {
             // An unreadable ledger must never be treated as empty, because jobs would run a second time.
-            throw new StoreUnavailableException($"kubernetes: the ledger in the Lease {_name} cannot be read ({damage.Message}); delete that Lease to start with an empty ledger", damage);
+            throw new StoreUnavailableException($"kubernetes: the ledger in the Lease {_name} cannot be read ({exception.Message}); delete that Lease to start with an empty ledger", exception);
         }
     }
 }

@@ -101,7 +101,7 @@ public static class PostgresElectionExtensions
     private static ElectionBuilder UseDataSource(ElectionBuilder election, NpgsqlDataSource? dataSource, PostgresStoreOptions options)
     {
         ArgumentNullException.ThrowIfNull(election);
-        return Share(election, dataSource, options, services => dataSource ?? services.GetRequiredService<NpgsqlDataSource>());
+        return UseSharedStore(election, dataSource, options, services => dataSource ?? services.GetRequiredService<NpgsqlDataSource>());
     }
 
     private static ElectionBuilder UseName(ElectionBuilder election, string name, PostgresStoreOptions options)
@@ -109,23 +109,23 @@ public static class PostgresElectionExtensions
         ArgumentNullException.ThrowIfNull(election);
         ArgumentException.ThrowIfNullOrEmpty(name);
         // The host disposes this data source after the elections, because they are created after it.
-        var own = (typeof(PostgresStore), name);
-        election.Services.TryAddKeyedSingleton(own, (services, _) => NpgsqlDataSource.Create(
+        var ownedSourceKey = (typeof(PostgresStore), name);
+        election.Services.TryAddKeyedSingleton(ownedSourceKey, (services, _) => NpgsqlDataSource.Create(
             services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
-                $"This host has neither an {nameof(NpgsqlDataSource)} with the key {ForeignText.Name(name)} nor a connection string of that name (ConnectionStrings:NAME).")));
+                $"This host has neither an {nameof(NpgsqlDataSource)} with the key {UntrustedText.Name(name)} nor a connection string of that name (ConnectionStrings:NAME).")));
         election.Services.AddKeyedSingleton(election.Election, new ElectionDatabase(
-            services => services.GetKeyedService<NpgsqlDataSource>(name) ?? services.GetRequiredKeyedService<NpgsqlDataSource>(own)));
-        return Share(election, name, options, services => services.GetRequiredKeyedService<ElectionDatabase>(election.Election).Find(services));
+            services => services.GetKeyedService<NpgsqlDataSource>(name) ?? services.GetRequiredKeyedService<NpgsqlDataSource>(ownedSourceKey)));
+        return UseSharedStore(election, name, options, services => services.GetRequiredKeyedService<ElectionDatabase>(election.Election).Find(services));
     }
 
-    private static ElectionBuilder Share(
+    private static ElectionBuilder UseSharedStore(
         ElectionBuilder election, object? database, PostgresStoreOptions options, Func<IServiceProvider, NpgsqlDataSource> find)
     {
         var (schema, behindSessionPooler) = (options.Schema, options.BehindSessionPooler);
-        var shared = (typeof(PostgresStore), database, schema, behindSessionPooler);
-        election.Services.TryAddKeyedSingleton(shared, (services, _) =>
+        var storeKey = (typeof(PostgresStore), database, schema, behindSessionPooler);
+        election.Services.TryAddKeyedSingleton(storeKey, (services, _) =>
             new PostgresStore(find(services), BootClock.Instance) { Schema = schema, BehindSessionPooler = behindSessionPooler });
-        return election.UseStore(services => services.GetRequiredKeyedService<PostgresStore>(shared));
+        return election.UseStore(services => services.GetRequiredKeyedService<PostgresStore>(storeKey));
     }
 }
 

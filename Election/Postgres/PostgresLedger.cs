@@ -45,19 +45,19 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
     private const string ReadLog = "SELECT entry FROM election_log WHERE election = $1 AND log = $2 ORDER BY position";
 
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
-        (await pool.QueryAsync(() => [Sql.Of(Read, election, prefix)], row => (row.GetString(0), row.GetString(1)), cancellationToken)).ToDictionary();
+        (await pool.QueryAsync(() => [Sql.Command(Read, election, prefix)], row => (row.GetString(0), row.GetString(1)), cancellationToken)).ToDictionary();
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        RunFencedAsync(term, () => [Sql.Under(term, Write, key, value)], cancellationToken);
+        RunFencedAsync(term, () => [Sql.ForTerm(term, Write, key, value)], cancellationToken);
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
-        return RunFencedAsync(term, () => [Sql.Under(term, Append, log, entry), Sql.Of(Trim, term.Election, log, (long)keep)], cancellationToken);
+        return RunFencedAsync(term, () => [Sql.ForTerm(term, Append, log, entry), Sql.Command(Trim, term.Election, log, (long)keep)], cancellationToken);
     }
 
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
-        await pool.QueryAsync(() => [Sql.Of(ReadLog, election, log)], row => row.GetString(0), cancellationToken);
+        await pool.QueryAsync(() => [Sql.Command(ReadLog, election, log)], row => row.GetString(0), cancellationToken);
 
     private async ValueTask RunFencedAsync(Term term, Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken)
     {

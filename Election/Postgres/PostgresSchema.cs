@@ -8,17 +8,17 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal sealed class PostgresSchema(StoreConnections connections, PostgresErrors errors)
 {
-    public const string Register = """
+    public const string WaitersTable = """
         election_waiters (
             election text NOT NULL, node_id text COLLATE "C" NOT NULL, incarnation text COLLATE "C" NOT NULL,
             priority integer NOT NULL, backend_pid integer NOT NULL, presence integer NOT NULL,
             PRIMARY KEY (election, node_id, incarnation))
         """;
 
-    private const int SecondsToCreate = 30;
+    private const int CreateTimeoutSeconds = 30;
 
     // Each table is listed with one of its columns, which distinguishes it from a user's table with the same name.
-    private const string Present = """
+    private const string InspectTables = """
         SELECT bool_and(to_regclass(name) IS NOT NULL) FILTER (WHERE name <> 'election_waiters'),
             (SELECT relpersistence <> 'u' FROM pg_class WHERE oid = to_regclass('election_marker')),
             to_regclass('election_waiters') IS NOT NULL,
@@ -55,13 +55,13 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
             election text NOT NULL, log text NOT NULL, position bigint GENERATED ALWAYS AS IDENTITY,
             entry text NOT NULL, token bigint NOT NULL,
             PRIMARY KEY (election, log, position));
-        CREATE UNLOGGED TABLE IF NOT EXISTS {Register}
+        CREATE UNLOGGED TABLE IF NOT EXISTS {WaitersTable}
         """;
 
     public async Task<Tables> EnsureAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        var found = await LookAsync(connection, cancellationToken);
-        if (found.Suffice && found.HasRegister)
+        var found = await InspectAsync(connection, cancellationToken);
+        if (found.HasRequiredTables && found.HasWaitersTable)
             return found;
         try
         {
@@ -70,57 +70,57 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
                 .. connections.Schema is { } schema ? [SearchPath(schema, isLocal: true)] : Array.Empty<NpgsqlBatchCommand>(),
                 // IF NOT EXISTS is not enough: concurrent creators collide in the catalog (23505).
                 // The commit does not wait for a standby, whose outage must not prevent the election.
-                Sql.Of("SELECT pg_advisory_xact_lock($1), set_config('synchronous_commit', 'local', true)", SeatKey.OfSchema),
+                Sql.Command("SELECT pg_advisory_xact_lock($1), set_config('synchronous_commit', 'local', true)", AdvisoryLockKeys.SchemaKey),
                 // Even with IF NOT EXISTS, creating a schema requires a permission on the database.
-                .. connections.Schema is { } missing && !found.HasPlace
+                .. connections.Schema is { } missing && !found.HasSchema
                     ? [new($"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(missing)}")]
                     : Array.Empty<NpgsqlBatchCommand>(),
                 .. Create.Split(';').Select(statement => new NpgsqlBatchCommand(statement)),
             ]);
-            create.Timeout = SecondsToCreate;
+            create.Timeout = CreateTimeoutSeconds;
             // One round trip, because the server would wait forever for a frozen client inside an open transaction.
             await create.ExecuteNonQueryAsync(cancellationToken);
         }
-        catch (PostgresException exception) when (found.Suffice && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        catch (PostgresException exception) when (found.HasRequiredTables && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
             // An older version created the tables, and this user may use them but not create the missing one.
         }
-        catch (PostgresException exception) when (connections.Schema is { } name && !found.HasPlace && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        catch (PostgresException exception) when (connections.Schema is { } name && !found.HasSchema && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
             throw errors.SchemaIsInaccessible(name, exception);
         }
 
-        return await LookAsync(connection, cancellationToken);
+        return await InspectAsync(connection, cancellationToken);
     }
 
     /// <summary>
     /// Runs statements in the election's schema, without changing the search path beyond their transaction.
     /// </summary>
     public async Task<List<T>> QueryAsync<T>(
-        NpgsqlConnection connection, NpgsqlBatchCommand[] statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
+        NpgsqlConnection connection, NpgsqlBatchCommand[] statements, Func<NpgsqlDataReader, T> readRow, CancellationToken cancellationToken)
     {
         if (connections.Schema is not { } schema)
-            return await connection.QueryAsync(statements, row, cancellationToken);
+            return await connection.QueryAsync(statements, readRow, cancellationToken);
         await using var batch = connection.Batch([SearchPath(schema, isLocal: true), .. statements]);
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         await reader.NextResultAsync(cancellationToken);
-        return await reader.RowsAsync(row, cancellationToken);
+        return await reader.ReadRowsAsync(readRow, cancellationToken);
     }
 
     public static NpgsqlBatchCommand SearchPath(string schema, bool isLocal) =>
-        Sql.Of("SELECT set_config('search_path', $1, $2)", Sql.Quoted(schema), isLocal);
+        Sql.Command("SELECT set_config('search_path', $1, $2)", Sql.Quoted(schema), isLocal);
 
-    private async Task<Tables> LookAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
-        (await QueryAsync(connection, [new(Present)], Read, cancellationToken))[0];
+    private async Task<Tables> InspectAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        (await QueryAsync(connection, [new(InspectTables)], Read, cancellationToken))[0];
 
     private Tables Read(NpgsqlDataReader row)
     {
         // The table was restored or altered. Its row would survive a crash, so candidates would not wait for the terms
         // that were lost in the crash to expire.
         if (row[1] is true)
-            throw errors.Unfit("the table election_marker is not UNLOGGED, so a server crash would go undetected; as its owner, run ALTER TABLE election_marker SET UNLOGGED");
+            throw errors.CreateException("the table election_marker is not UNLOGGED, so a server crash would go undetected; as its owner, run ALTER TABLE election_marker SET UNLOGGED");
         if (row[3] is string foreign)
-            throw errors.Unfit($"the table {foreign} exists and does not belong to the election; rename it, or give the election a separate schema (Search Path in the connection string, or the store's Schema option)");
+            throw errors.CreateException($"the table {foreign} exists and does not belong to the election; rename it, or give the election a separate schema (Search Path in the connection string, or the store's Schema option)");
         errors.Schema = row[4] as string;
         return new Tables(row.GetBoolean(0), row.GetBoolean(2), row[4] is string, row[5] as string);
     }
@@ -128,5 +128,5 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
     /// <summary>
     /// Describes which tables exist, and in which schema. An election can run without the table of waiters.
     /// </summary>
-    public sealed record Tables(bool Suffice, bool HasRegister, bool HasPlace, string? Schema);
+    public sealed record Tables(bool HasRequiredTables, bool HasWaitersTable, bool HasSchema, string? Schema);
 }

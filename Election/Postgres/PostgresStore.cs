@@ -19,13 +19,13 @@ namespace AspireElection.Stores.Postgres;
 /// </remarks>
 public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabilities
 {
-    private const int MostLockSessions = 64;
+    private const int MaxLockSessions = 64;
 
-    private readonly NpgsqlDataSource? _own;
+    private readonly NpgsqlDataSource? _ownedDataSource;
     private readonly TimeProvider _clock;
     private readonly StoreConnections _connections;
     private readonly PooledStatements _pool;
-    private readonly PostgresSeats _seats;
+    private readonly PostgresLeases _leases;
     private readonly PostgresMembership _membership;
     private readonly PostgresLedger _ledger;
     private readonly PostgresObservation _observation;
@@ -46,7 +46,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     /// </param>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
     public PostgresStore(string connectionString, TimeProvider clock)
-        : this(NpgsqlDataSource.Create(connectionString), clock) => _own = _connections.Source;
+        : this(NpgsqlDataSource.Create(connectionString), clock) => _ownedDataSource = _connections.Source;
 
     /// <summary>
     /// Creates a store in the database of an existing data source, which the store does not dispose. The store's
@@ -65,13 +65,13 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
         _connections = new StoreConnections(dataSource, errors, clock);
         var schema = new PostgresSchema(_connections, errors);
         var pooler = new PoolerCheck(_connections, errors);
-        var standing = new StandingMembers(clock);
+        var piggybacked = new PiggybackedHeartbeats(clock);
         _pool = new PooledStatements(_connections, schema, errors, clock);
-        _membership = new PostgresMembership(_pool, standing);
+        _membership = new PostgresMembership(_pool, piggybacked);
         _ledger = new PostgresLedger(_pool);
-        _observation = new PostgresObservation(() => new ListeningSession(_connections, pooler, schema, clock), errors, clock, ElectionThreads.OfProcess);
-        _observers = new Observations(Kind, _observation.WatchOf);
-        _seats = new PostgresSeats(new SeatServer(_connections, pooler, schema, _pool, _observation, standing, errors, clock), errors, clock, ElectionThreads.OfProcess);
+        _observation = new PostgresObservation(() => new ListeningSession(_connections, pooler, schema, clock), errors, clock, ElectionThreads.Default);
+        _observers = new Observations(Kind, _observation.CreateWatch);
+        _leases = new PostgresLeases(new LeaseServer(_connections, pooler, schema, _pool, _observation, piggybacked, errors, clock), errors, clock, ElectionThreads.Default);
     }
 
     /// <inheritdoc cref="PostgresStoreOptions.BehindSessionPooler"/>
@@ -98,7 +98,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
-        return _seats.AcquireAsync(candidacy, cancellationToken);
+        return _leases.AcquireAsync(candidacy, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -110,14 +110,14 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     public ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return _seats.RenewAsync(term, leaseDuration, cancellationToken);
+        return _leases.RenewAsync(term, leaseDuration, cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return _seats.ReleaseAsync(term);
+        return _leases.ReleaseAsync(term);
     }
 
     /// <inheritdoc/>
@@ -187,12 +187,12 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     public async ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
-        await _seats.DisposeAsync();
+        await _leases.DisposeAsync();
         await _observation.DisposeAsync();
         _pool.Dispose();
         _connections.Dispose();
-        if (_own is not null)
-            await _own.DisposeAsync();
+        if (_ownedDataSource is not null)
+            await _ownedDataSource.DisposeAsync();
     }
 
     async Task<DatabaseCreation?> IDatabaseStore.CreateIfMissingAsync(StoreUnavailableException failure, CancellationToken cancellationToken) =>
@@ -201,7 +201,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     internal static int CheckLockSessions(int lockSessions)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(lockSessions);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(lockSessions, MostLockSessions);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(lockSessions, MaxLockSessions);
         return lockSessions;
     }
 }

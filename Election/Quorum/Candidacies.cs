@@ -1,5 +1,5 @@
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 
 namespace AspireElection.Stores.Quorum;
 
@@ -11,7 +11,7 @@ internal sealed class WaitingCandidacy(Candidacy candidacy)
     public TaskCompletionSource<Grant> Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Whether the candidacy was granted, canceled or failed, and so no longer campaigns.</summary>
-    public bool IsOver => Granted.Task.IsCompleted;
+    public bool IsCompleted => Granted.Task.IsCompleted;
 
     /// <summary>The bid submitted to Raft for this candidacy; null until it first campaigns.</summary>
     public Bid? Bid { get; set; }
@@ -23,14 +23,14 @@ internal sealed class Candidacies(TimeProvider clock)
     /// <summary>The waiting candidacies in order of arrival.</summary>
     private readonly List<WaitingCandidacy> _waiting = [];
 
-    public int Count => _waiting.Count(w => !w.IsOver);
+    public int Count => _waiting.Count(w => !w.IsCompleted);
 
     public void Add(WaitingCandidacy waiting) => _waiting.Add(waiting);
 
-    public void Fail(Exception why)
+    public void Fail(Exception error)
     {
         foreach (var waiting in _waiting)
-            waiting.Granted.TrySetException(why);
+            waiting.Granted.TrySetException(error);
         _waiting.Clear();
     }
 
@@ -40,16 +40,16 @@ internal sealed class Candidacies(TimeProvider clock)
     /// state.
     /// </summary>
     /// <param name="term">This peer's current term.</param>
-    /// <param name="lookAt">The earliest timestamp at which a deferred candidacy may campaign.</param>
-    public WaitingCandidacy? Best(long term, out long lookAt)
+    /// <param name="recheckAt">The earliest timestamp at which a deferred candidacy may campaign.</param>
+    public WaitingCandidacy? FindBest(long term, out long recheckAt)
     {
-        _waiting.RemoveAll(w => w.IsOver);
-        lookAt = long.MaxValue;
+        _waiting.RemoveAll(w => w.IsCompleted);
+        recheckAt = long.MaxValue;
         WaitingCandidacy? best = null;
         foreach (var waiting in _waiting)
         {
             if (waiting.Candidacy.LostUntil(clock, token => token <= term) is > long.MinValue and var end)
-                lookAt = Math.Min(lookAt, end);
+                recheckAt = Math.Min(recheckAt, end);
             else if (best is null || IsBetter(waiting.Candidacy, best.Candidacy))
                 best = waiting;
         }
@@ -58,9 +58,9 @@ internal sealed class Candidacies(TimeProvider clock)
     }
 
     /// <summary>Removes and returns the candidacy that was elected, or null if it has since withdrawn.</summary>
-    public WaitingCandidacy? Take(Holder holder)
+    public WaitingCandidacy? Remove(Holder holder)
     {
-        var index = _waiting.FindIndex(w => w.Candidacy.Id == holder.Id && !w.IsOver);
+        var index = _waiting.FindIndex(w => w.Candidacy.Id == holder.Id && !w.IsCompleted);
         if (index < 0)
             return null;
         var waiting = _waiting[index];
@@ -68,14 +68,14 @@ internal sealed class Candidacies(TimeProvider clock)
         return waiting;
     }
 
-    public Bid BidOf(WaitingCandidacy waiting)
+    public Bid GetBid(WaitingCandidacy waiting)
     {
         var candidacy = waiting.Candidacy;
         var now = clock.GetUtcNow();
-        return waiting.Bid ??= new Bid(candidacy.Priority, candidacy.LeaseDuration, Holder.Of(candidacy, now).ToBytes())
+        return waiting.Bid ??= new Bid(candidacy.Priority, candidacy.LeaseDuration, Holder.From(candidacy, now).ToBytes())
         {
             Name = candidacy.Id.NodeId,
-            AtLeast = FencingToken.NextAt(0, candidacy.HighestToken, now),
+            MinTerm = FencingToken.NextAt(0, candidacy.HighestToken, now),
         };
     }
 

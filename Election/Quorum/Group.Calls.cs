@@ -1,5 +1,5 @@
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 
 namespace AspireElection.Stores.Quorum;
 
@@ -7,28 +7,28 @@ namespace AspireElection.Stores.Quorum;
 internal sealed partial class Group
 {
     /// <summary>The next timestamp at which unconfirmed reads are retried or the published lease expires.</summary>
-    private long NextLook => Math.Min(
-        _reads.Count > 0 ? ToTimestamp(_readRoundAt + ReadRoundLimit) : long.MaxValue,
-        _toldUntil > TimeSpan.Zero ? ToTimestamp(_toldUntil) : long.MaxValue);
+    private long NextCheckAt => Math.Min(
+        _reads.Count > 0 ? ToTimestamp(_readRoundAt + ReadRetryInterval) : long.MaxValue,
+        _publishedUntil > TimeSpan.Zero ? ToTimestamp(_publishedUntil) : long.MaxValue);
 
-    private void Confirmed(RoundConfirmed round)
+    private void OnRoundConfirmed(RoundConfirmed round)
     {
-        if (round.Lease > TimeSpan.Zero)
-            Promised(round.Term, round.SentAt + round.Lease);
+        if (round.LeaseDuration > TimeSpan.Zero)
+            ExtendLease(round.Term, round.SentAt + round.LeaseDuration);
         if (_renewals.Remove(round.Round, out var renewal))
             renewal.TrySetResult(RenewAnswer.Renewed);
         // A round later than the one started for these reads confirms them too.
         if (_reads.Count == 0 || round.Round < _readRound)
             return;
         foreach (var read in _reads)
-            read.Answer.TrySetResult(LedgerAnswer.Read(read.Query.Of(_state)));
+            read.Response.TrySetResult(LedgerResponse.Read(read.Query.Execute(_state)));
         _reads = [];
         StartReadRounds();
     }
 
-    private void Lose(Lost lost)
+    private void OnLeadershipLost(LeadershipLost lost)
     {
-        var deposed = _held?.Term == lost.Term && lost.Because != LostBecause.Released ? _holder : null;
+        var deposed = _held?.Term == lost.Term && lost.Reason != StepDownReason.Released ? _holder : null;
         if (deposed is not null)
             _lost = _held;
         if (_held?.Term == lost.Term)
@@ -39,8 +39,8 @@ internal sealed partial class Group
             renewal.TrySetResult(RenewAnswer.Lost);
         _renewals.Clear();
         // The outcome is unknown however the term ended: the next leader may still commit entries already sent.
-        foreach (var (_, answer) in _proposals.Values)
-            answer.TrySetResult(LedgerAnswer.Unknown);
+        foreach (var (_, response) in _proposals.Values)
+            response.TrySetResult(LedgerResponse.Unknown);
         _proposals.Clear();
         FailReads();
         foreach (var release in _releases)
@@ -48,14 +48,14 @@ internal sealed partial class Group
         _releases.Clear();
     }
 
-    private void ForgetCalls(Exception why)
+    private void FailPendingCalls(Exception error)
     {
         foreach (var renewal in _renewals.Values)
-            renewal.TrySetException(why);
-        foreach (var (_, answer) in _proposals.Values)
-            answer.TrySetException(why);
+            renewal.TrySetException(error);
+        foreach (var (_, response) in _proposals.Values)
+            response.TrySetException(error);
         foreach (var read in _reads.Concat(_nextReads))
-            read.Answer.TrySetException(why);
+            read.Response.TrySetException(error);
         foreach (var release in _releases)
             release.TrySetResult(true);
         _renewals.Clear();
@@ -64,25 +64,25 @@ internal sealed partial class Group
         _reads = [];
         _nextReads = [];
         _held = _lost = null;
-        _candidacies.Fail(why);
+        _candidacies.Fail(error);
         while (_work.Reader.TryRead(out var work))
-            work.Fail(why);
+            work.Fail(error);
     }
 
     private async Task<T> CallAsync<T>(Action<TaskCompletionSource<T>> call, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var response = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var cancelling = cancellationToken.UnsafeRegister(
-            static (a, token) => ((TaskCompletionSource<T>)a!).TrySetCanceled(token), answer);
-        Post(() => call(answer), e => answer.TrySetException(e));
-        return await answer.Task;
+            static (a, token) => ((TaskCompletionSource<T>)a!).TrySetCanceled(token), response);
+        Post(() => call(response), e => response.TrySetException(e));
+        return await response.Task;
     }
 
     private void Post(Action run, Action<Exception> fail)
     {
-        if (_trouble is { } trouble)
-            throw new StoreUnavailableException(trouble.Message, trouble);
+        if (_error is { } error)
+            throw new StoreUnavailableException(error.Message, error);
         if (!TryPost(run, fail))
         {
             ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(QuorumStore));
@@ -92,16 +92,16 @@ internal sealed partial class Group
 
     private bool TryPost(Action run, Action<Exception> fail)
     {
-        if (!_work.Writer.TryWrite(new Work(run, fail)))
+        if (!_work.Writer.TryWrite(new WorkItem(run, fail)))
             return false;
-        _wake.Set();
+        _wakeSignal.Set();
         return true;
     }
 
     /// <summary>Removes canceled calls so that calls that never get a response do not accumulate.</summary>
     private static void Prune<T>(Dictionary<long, T> pending, Func<T, Task> task)
     {
-        foreach (var over in pending.Where(p => task(p.Value).IsCompleted).Select(p => p.Key).ToList())
-            pending.Remove(over);
+        foreach (var key in pending.Where(p => task(p.Value).IsCompleted).Select(p => p.Key).ToList())
+            pending.Remove(key);
     }
 }

@@ -39,47 +39,47 @@ internal sealed partial class Group
         if (_held is { } held && held.Candidate == waiting.Candidacy.Id)
             _raft.Transfer(Now, held.Term);
         if (_lost is { } lost && lost.Candidate == waiting.Candidacy.Id)
-            _raft.Disown(Now, lost.Term);
+            _raft.ReleaseLostTerm(Now, lost.Term);
     }
 
     /// <summary>Returns the number of candidacies waiting at this peer.</summary>
-    public Task<int> WaitingAsync(CancellationToken cancellationToken) =>
-        CallAsync<int>(answer => answer.TrySetResult(_candidacies.Count), cancellationToken);
+    public Task<int> CountWaitingAsync(CancellationToken cancellationToken) =>
+        CallAsync<int>(response => response.TrySetResult(_candidacies.Count), cancellationToken);
 
     /// <summary>
     /// Renews the lease. Reports it as lost while the term is being released, so that the caller steps down.
     /// </summary>
-    public Task<RenewAnswer> RenewAsync(Term term, TimeSpan lease, CancellationToken cancellationToken) =>
-        CallAsync<RenewAnswer>(answer =>
+    public Task<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
+        CallAsync<RenewAnswer>(response =>
         {
             // Skip abandoned renewals, which can queue up while the disk stalls. Each would bind the voters for another
             // lease duration to a leader that has already stepped down.
-            if (answer.Task.IsCompleted)
+            if (response.Task.IsCompleted)
                 return;
-            var round = _held == (term.Token, term.Candidate) ? _raft.Beat(Now, term.Token, lease) : 0;
+            var round = _held == (term.Token, term.Candidate) ? _raft.SendHeartbeat(Now, term.Token, leaseDuration) : 0;
             if (round == 0)
             {
-                answer.TrySetResult(RenewAnswer.Lost);
+                response.TrySetResult(RenewAnswer.Lost);
                 return;
             }
 
             Prune(_renewals, a => a.Task);
-            _renewals[round] = answer;
+            _renewals[round] = response;
         }, cancellationToken);
 
     /// <summary>Releases the lease. Completes when the lease is free or leadership has been transferred.</summary>
-    public Task ReleaseAsync(Term term, CancellationToken cancellationToken) => CallAsync<bool>(answer =>
+    public Task ReleaseAsync(Term term, CancellationToken cancellationToken) => CallAsync<bool>(response =>
     {
         if (_held != (term.Token, term.Candidate) || !_raft.Transfer(Now, term.Token))
         {
             if (_lost == (term.Token, term.Candidate))
-                _raft.Disown(Now, term.Token);
-            else if (Newest is { Holder: { } holder } seat && seat.Term == term.Token && holder.Id == term.Candidate)
-                _raft.Bury(Now, term.Token);
-            answer.TrySetResult(false);
+                _raft.ReleaseLostTerm(Now, term.Token);
+            else if (LatestLease is { Holder: { } holder } view && view.Term == term.Token && holder.Id == term.Candidate)
+                _raft.ReleaseForExitedLeader(Now, term.Token);
+            response.TrySetResult(false);
             return;
         }
 
-        _releases.Add(answer);
+        _releases.Add(response);
     }, cancellationToken);
 }

@@ -1,5 +1,5 @@
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 
 namespace AspireElection.Stores.Quorum;
 
@@ -8,11 +8,11 @@ namespace AspireElection.Stores.Quorum;
 internal sealed partial class Group
 {
     /// <summary>How long reads wait for a confirmation before another heartbeat round is sent.</summary>
-    private static readonly TimeSpan ReadRoundLimit = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ReadRetryInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly Dictionary<long, (long Term, TaskCompletionSource<LedgerAnswer> Answer)> _proposals = [];
-    private List<Reading> _reads = [];
-    private List<Reading> _nextReads = [];
+    private readonly Dictionary<long, (long Term, TaskCompletionSource<LedgerResponse> Response)> _proposals = [];
+    private List<PendingRead> _reads = [];
+    private List<PendingRead> _nextReads = [];
 
     /// <summary>The first heartbeat round started for <see cref="_reads"/>.</summary>
     private long _readRound;
@@ -21,43 +21,43 @@ internal sealed partial class Group
     /// <summary>
     /// Proposes a write if this peer leads the given term; otherwise rejects it as stale or redirects to the leader.
     /// </summary>
-    public Task<LedgerAnswer> WriteAsync(Term term, LedgerCommand command, CancellationToken cancellationToken) =>
-        CallAsync<LedgerAnswer>(answer =>
+    public Task<LedgerResponse> WriteAsync(Term term, LedgerCommand command, CancellationToken cancellationToken) =>
+        CallAsync<LedgerResponse>(response =>
         {
-            if (_held != (term.Token, term.Candidate) || !_raft.Leads)
-                answer.TrySetResult(IsOver(term) ? LedgerAnswer.Stale : LedgerAnswer.Elsewhere(Elsewhere));
+            if (_held != (term.Token, term.Candidate) || !_raft.IsLeader)
+                response.TrySetResult(IsStale(term) ? LedgerResponse.Stale : LedgerResponse.Redirect(RemoteLeader));
             else if (!_state.Fits(command, 0))
-                answer.TrySetResult(LedgerAnswer.Full);
-            else if (!_state.Fits(command, _log.SizeAfter(_appliedTo)))
-                answer.TrySetResult(LedgerAnswer.Refused(Refusal.Busy));
+                response.TrySetResult(LedgerResponse.Full);
+            else if (!_state.Fits(command, _log.SizeAfter(_appliedIndex)))
+                response.TrySetResult(LedgerResponse.Refused(Refusal.Busy));
             else
-                Follow(_raft.Propose(Now, term.Token, command.ToBytes()), term.Token, answer);
+                TrackProposal(_raft.Propose(Now, term.Token, command.ToBytes()), term.Token, response);
         }, cancellationToken);
 
     /// <summary>Promotes a peer to voter if this peer is the leader; otherwise redirects to the leader.</summary>
-    public Task<LedgerAnswer> MakeEligibleAsync(string peer, CancellationToken cancellationToken) =>
-        CallAsync<LedgerAnswer>(answer =>
+    public Task<LedgerResponse> MakeEligibleAsync(string peer, CancellationToken cancellationToken) =>
+        CallAsync<LedgerResponse>(response =>
         {
-            if (_held is { } held && _raft.Leads)
-                Follow(_raft.MakeEligible(Now, held.Term, peer), held.Term, answer);
+            if (_held is { } held && _raft.IsLeader)
+                TrackProposal(_raft.MakeEligible(Now, held.Term, peer), held.Term, response);
             else
-                answer.TrySetResult(LedgerAnswer.Elsewhere(Elsewhere));
+                response.TrySetResult(LedgerResponse.Redirect(RemoteLeader));
         }, cancellationToken);
 
     /// <summary>
     /// Reads once a majority has confirmed that this peer is the leader (ReadIndex). A follower redirects to the
     /// leader.
     /// </summary>
-    public Task<LedgerAnswer> ReadAsync(LedgerQuery query, CancellationToken cancellationToken) =>
-        CallAsync<LedgerAnswer>(answer =>
+    public Task<LedgerResponse> ReadAsync(LedgerQuery query, CancellationToken cancellationToken) =>
+        CallAsync<LedgerResponse>(response =>
         {
-            if (!_raft.Leads)
+            if (!_raft.IsLeader)
             {
-                answer.TrySetResult(LedgerAnswer.Elsewhere(Elsewhere));
+                response.TrySetResult(LedgerResponse.Redirect(RemoteLeader));
                 return;
             }
 
-            _nextReads.Add(new Reading(query, answer));
+            _nextReads.Add(new PendingRead(query, response));
             if (_reads.Count == 0)
                 StartReadRounds();
         }, cancellationToken);
@@ -66,34 +66,34 @@ internal sealed partial class Group
     /// Returns this peer's last log position and, if its whole log is committed, the query result. Used for reads while
     /// there is no leader.
     /// </summary>
-    public Task<PeerKnowledge> KnowledgeAsync(LedgerQuery query, CancellationToken cancellationToken) =>
-        CallAsync<PeerKnowledge>(answer => answer.TrySetResult(new PeerKnowledge(
+    public Task<LocalRead> GetLocalReadAsync(LedgerQuery query, CancellationToken cancellationToken) =>
+        CallAsync<LocalRead>(response => response.TrySetResult(new LocalRead(
             _log.LastTerm,
             _log.LastIndex,
             [.. _raft.Eligible],
-            _raft.Commit == _log.LastIndex ? query.Of(_state) : null)), cancellationToken);
+            _raft.Commit == _log.LastIndex ? query.Execute(_state) : null)), cancellationToken);
 
-    private string? Elsewhere => _raft.Leader == _peers.Self ? null : _raft.Leader;
+    private string? RemoteLeader => _raft.Leader == _peers.Self ? null : _raft.Leader;
 
     /// <summary>Whether a later term has started or this term is being released.</summary>
-    private bool IsOver(Term term) => term.Token < Math.Max(_raft.Term, _state.Term) || (_raft.Term == term.Token && _raft.Leader == _peers.Self);
+    private bool IsStale(Term term) => term.Token < Math.Max(_raft.Term, _state.Term) || (_raft.Term == term.Token && _raft.Leader == _peers.Self);
 
-    private void Follow(Proposal proposal, long term, TaskCompletionSource<LedgerAnswer> answer)
+    private void TrackProposal(Proposal proposal, long term, TaskCompletionSource<LedgerResponse> response)
     {
-        if (!proposal.Taken)
+        if (!proposal.IsAccepted)
         {
-            answer.TrySetResult(LedgerAnswer.Refused(proposal.Refused));
+            response.TrySetResult(LedgerResponse.Refused(proposal.Refused));
             return;
         }
 
-        Prune(_proposals, p => p.Answer.Task);
-        _proposals[proposal.Index] = (term, answer);
+        Prune(_proposals, p => p.Response.Task);
+        _proposals[proposal.Index] = (term, response);
     }
 
-    private void Proposed(LogEntry entry)
+    private void CompleteProposal(LogEntry entry)
     {
         if (_proposals.Remove(entry.Index, out var proposal))
-            proposal.Answer.TrySetResult(proposal.Term == entry.Term ? LedgerAnswer.Done : LedgerAnswer.Stale);
+            proposal.Response.TrySetResult(proposal.Term == entry.Term ? LedgerResponse.Done : LedgerResponse.Stale);
     }
 
     /// <summary>
@@ -101,16 +101,16 @@ internal sealed partial class Group
     /// </summary>
     private void StartReadRounds()
     {
-        _reads = [.. _nextReads.Where(r => !r.Answer.Task.IsCompleted)];
+        _reads = [.. _nextReads.Where(r => !r.Response.Task.IsCompleted)];
         _nextReads = [];
         if (_reads.Count > 0)
-            _readRound = BeatForReads();
+            _readRound = SendReadHeartbeat();
     }
 
-    private long BeatForReads()
+    private long SendReadHeartbeat()
     {
         _readRoundAt = Now;
-        var round = _raft.Beat(Now, _raft.Term, TimeSpan.Zero);
+        var round = _raft.SendHeartbeat(Now, _raft.Term, TimeSpan.Zero);
         if (round == 0)
             FailReads();
         return round;
@@ -120,25 +120,25 @@ internal sealed partial class Group
     /// Sends another heartbeat round for unconfirmed reads. Earlier rounds remain valid; otherwise reads would never
     /// complete when a round trip takes longer than the retry interval.
     /// </summary>
-    private void LookAgain()
+    private void RetryReadsIfDue()
     {
-        if (_reads.Count == 0 || Now < _readRoundAt + ReadRoundLimit)
+        if (_reads.Count == 0 || Now < _readRoundAt + ReadRetryInterval)
             return;
-        _reads.RemoveAll(r => r.Answer.Task.IsCompleted);
-        _nextReads.RemoveAll(r => r.Answer.Task.IsCompleted);
+        _reads.RemoveAll(r => r.Response.Task.IsCompleted);
+        _nextReads.RemoveAll(r => r.Response.Task.IsCompleted);
         if (_reads.Count == 0)
             StartReadRounds();
         else
-            BeatForReads();
+            SendReadHeartbeat();
     }
 
     private void FailReads()
     {
         foreach (var read in _reads.Concat(_nextReads))
-            read.Answer.TrySetResult(LedgerAnswer.Elsewhere(Elsewhere));
+            read.Response.TrySetResult(LedgerResponse.Redirect(RemoteLeader));
         _reads = [];
         _nextReads = [];
     }
 
-    private sealed record Reading(LedgerQuery Query, TaskCompletionSource<LedgerAnswer> Answer);
+    private sealed record PendingRead(LedgerQuery Query, TaskCompletionSource<LedgerResponse> Response);
 }

@@ -1,5 +1,5 @@
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 
 namespace AspireElection.Stores.Quorum;
 
@@ -8,46 +8,46 @@ internal sealed partial class Group
 {
     private long _leaseTerm;
     private TimeSpan _leaseUntil;
-    private long _vacated;
-    private (long Term, bool Released, TimeSpan Until) _told;
-    private TimeSpan _toldUntil;
+    private long _releasedTerm;
+    private (long Term, bool Released, TimeSpan Until) _published;
+    private TimeSpan _publishedUntil;
 
-    public Task<SeatView> SeatAsync(CancellationToken cancellationToken) =>
-        CallAsync<SeatView>(answer => answer.TrySetResult(Newest), cancellationToken);
+    public Task<LeaseView> GetLeaseAsync(CancellationToken cancellationToken) =>
+        CallAsync<LeaseView>(response => response.TrySetResult(LatestLease), cancellationToken);
 
     /// <summary>Subscribes to future changes of the lease.</summary>
     public Subscription<Sighting> Subscribe() => _observers.Subscribe();
 
-    private SeatView Seat => new(
+    private LeaseView CommittedLease => new(
         _state.Term,
         _state.Holder,
-        LeftOf(_state.Term),
-        _state.Released || (_vacated > 0 && _vacated >= _state.Term));
+        RemainingFor(_state.Term),
+        _state.Released || (_releasedTerm > 0 && _releasedTerm >= _state.Term));
 
     /// <summary>
     /// The lease including log entries not yet known to be committed. A majority stores each grant, but followers may
     /// learn of the commit only after a caller has queried them.
     /// </summary>
-    private SeatView Newest
+    private LeaseView LatestLease
     {
         get
         {
-            var seat = Seat;
-            foreach (var entry in _log.After(_appliedTo))
+            var view = CommittedLease;
+            foreach (var entry in _log.After(_appliedIndex))
             {
                 if (entry.Kind == EntryKind.Leader && Holder.Parse(entry.Data) is { } holder)
-                    seat = new SeatView(entry.Term, holder, LeftOf(entry.Term), _vacated >= entry.Term);
-                else if (entry.Kind == EntryKind.Released && entry.Term == seat.Term)
-                    seat = seat with { Released = true };
+                    view = new LeaseView(entry.Term, holder, RemainingFor(entry.Term), _releasedTerm >= entry.Term);
+                else if (entry.Kind == EntryKind.Released && entry.Term == view.Term)
+                    view = view with { Released = true };
             }
 
-            return seat;
+            return view;
         }
     }
 
-    private TimeSpan LeftOf(long term) => _leaseTerm == term && _leaseUntil > Now ? _leaseUntil - Now : TimeSpan.Zero;
+    private TimeSpan RemainingFor(long term) => _leaseTerm == term && _leaseUntil > Now ? _leaseUntil - Now : TimeSpan.Zero;
 
-    private void Promised(long term, TimeSpan until)
+    private void ExtendLease(long term, TimeSpan until)
     {
         if (term < _leaseTerm)
             return;
@@ -55,26 +55,26 @@ internal sealed partial class Group
         _leaseTerm = term;
     }
 
-    private void Vacated(long term) => _vacated = Math.Max(_vacated, term);
+    private void OnLeaseVacated(long term) => _releasedTerm = Math.Max(_releasedTerm, term);
 
     /// <summary>Clears the lease expiry, which a peer does not retain across a restart.</summary>
-    private void ForgetSeat()
+    private void ResetLease()
     {
         _leaseTerm = 0;
         _leaseUntil = TimeSpan.Zero;
     }
 
-    private void TellSeat()
+    private void PublishLease()
     {
-        var seat = Seat;
-        var taken = seat.Holder is not null && !seat.Released && seat.Left > TimeSpan.Zero;
-        var now = (seat.Term, seat.Released, Until: taken ? _leaseUntil : TimeSpan.Zero);
-        _toldUntil = now.Until;
-        if (now == _told)
+        var view = CommittedLease;
+        var isHeld = view.Holder is not null && !view.Released && view.Remaining > TimeSpan.Zero;
+        var current = (view.Term, view.Released, Until: isHeld ? _leaseUntil : TimeSpan.Zero);
+        _publishedUntil = current.Until;
+        if (current == _published)
             return;
-        _told = now;
-        _observers.Publish(taken
-            ? new Sighting(seat.Holder!.ToLeader(seat.Term), ToTimestamp(_leaseUntil))
-            : new Sighting(null, 0, seat.Released));
+        _published = current;
+        _observers.Publish(isHeld
+            ? new Sighting(view.Holder!.ToLeader(view.Term), ToTimestamp(_leaseUntil))
+            : new Sighting(null, 0, view.Released));
     }
 }

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 using AspireElection.Stores.Quorum.Storage;
 using AspireElection.Timing;
 
@@ -17,7 +17,7 @@ namespace AspireElection.Stores.Quorum;
 internal sealed partial class Group : IAsyncDisposable
 {
     /// <summary>The maximum number of calls and messages queued for the loop.</summary>
-    private const int MostWork = 4096;
+    private const int MaxQueuedWork = 4096;
 
     /// <summary>
     /// The log is compacted into a snapshot after this many entries, or after <see cref="SizePerSnapshot"/> bytes of
@@ -26,8 +26,8 @@ internal sealed partial class Group : IAsyncDisposable
     private const int EntriesPerSnapshot = 1000;
     private const int SizePerSnapshot = 1024 * 1024;
 
-    private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWaitSlice = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     private readonly string _election;
     private readonly PeerList _peers;
@@ -37,22 +37,22 @@ internal sealed partial class Group : IAsyncDisposable
     private readonly Action<RaftMessage> _send;
     private readonly QuorumReporter _reporter;
     private readonly long _origin;
-    private readonly Channel<Work> _work = Channel.CreateBounded<Work>(new BoundedChannelOptions(MostWork) { SingleReader = true });
-    private readonly Wake _wake;
+    private readonly Channel<WorkItem> _work = Channel.CreateBounded<WorkItem>(new BoundedChannelOptions(MaxQueuedWork) { SingleReader = true });
+    private readonly WakeSignal _wakeSignal;
     private readonly CancellationTokenSource _closing = new();
     private readonly FanOut<Sighting> _observers;
     private readonly Candidacies _candidacies;
     private readonly Task _running;
 
     private volatile IReadOnlyCollection<string> _eligible;
-    private volatile StoreUnavailableException? _trouble;
+    private volatile StoreUnavailableException? _error;
     private GroupLog _log = null!;
     private RaftState _raft = null!;
     private ElectionState _state = new();
-    private Bid? _stood;
-    private long _lookAt = long.MaxValue;
-    private long _appliedTo;
-    private long _snapshotAt;
+    private Bid? _currentBid;
+    private long _recheckAt = long.MaxValue;
+    private long _appliedIndex;
+    private long _snapshotIndex;
     private long _sizeSinceSnapshot;
 
     /// <remarks><paramref name="send"/> must neither block nor throw.</remarks>
@@ -68,10 +68,10 @@ internal sealed partial class Group : IAsyncDisposable
         _reporter = reporter;
         _eligible = peers.Initial;
         _origin = clock.GetTimestamp();
-        _wake = new Wake(clock, Slice);
-        _observers = new FanOut<Sighting>(Observations.Kept, () => reporter.SightingDropped(election));
+        _wakeSignal = new WakeSignal(clock, MaxWaitSlice);
+        _observers = new FanOut<Sighting>(Observations.BufferSize, () => reporter.SightingDropped(election));
         _candidacies = new Candidacies(clock);
-        _running = Apart.Start(RunAsync);
+        _running = DetachedTask.Start(RunAsync);
     }
 
     /// <summary>The voters (peers that may campaign and vote) as known to this peer.</summary>
@@ -82,16 +82,16 @@ internal sealed partial class Group : IAsyncDisposable
     /// <summary>
     /// Queues a message from another peer. Drops it if the queue is full, because the sender retries.
     /// </summary>
-    public void Hear(RaftMessage message)
+    public void Receive(RaftMessage message)
     {
-        if (_trouble is null)
+        if (_error is null)
             TryPost(() => _raft.Step(Now, message), static _ => { });
     }
 
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync();
-        _wake.Set();
+        _wakeSignal.Set();
         await _running;
         _closing.Dispose();
     }
@@ -103,8 +103,8 @@ internal sealed partial class Group : IAsyncDisposable
         {
             try
             {
-                using (Begin())
-                    await TurnAsync();
+                using (Restore())
+                    await RunLoopAsync();
             }
             catch (Exception failure)
             {
@@ -114,45 +114,45 @@ internal sealed partial class Group : IAsyncDisposable
                         ? $"quorum: the log '{_path}' cannot be written: {failure.Message.ReplaceLineEndings(" ")}"
                         : $"quorum: {failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}",
                     failure));
-                _reporter.Failed(_election, _trouble!.Message);
-                await _wake.WaitUntilAsync(_clock.After(PauseAfterFailure));
+                _reporter.Failed(_election, _error!.Message);
+                await _wakeSignal.WaitUntilAsync(_clock.After(RestartDelay));
             }
         }
 
-        End();
+        Close();
     }
 
-    private GroupLog Begin()
+    private GroupLog Restore()
     {
-        _log = GroupLog.Open(_path, _peers.Self, _election, afterFailure: _trouble is not null);
-        if (_log.CutOff > 0)
-            _reporter.CutOff(_election, _path, _log.CutOff);
+        _log = GroupLog.Open(_path, _peers.Self, _election, afterFailure: _error is not null);
+        if (_log.TruncatedBytes > 0)
+            _reporter.LogTruncated(_election, _path, _log.TruncatedBytes);
         var restored = _log.Restored;
         _raft = new RaftState(
             new RaftSettings { Self = _peers.Self, Peers = _peers.All, InitialEligible = _peers.Initial }, restored, _random, Now);
         _state = restored.Snapshot is { } snapshot ? ElectionState.Load(snapshot.Data) : new ElectionState();
-        _appliedTo = _snapshotAt = restored.Snapshot?.Index ?? 0;
+        _appliedIndex = _snapshotIndex = restored.Snapshot?.Index ?? 0;
         _sizeSinceSnapshot = 0;
-        _stood = null;
-        ForgetSeat();
-        _trouble = null;
+        _currentBid = null;
+        ResetLease();
+        _error = null;
         return _log;
     }
 
-    private async Task TurnAsync()
+    private async Task RunLoopAsync()
     {
-        Settle();
+        DrainReady();
         while (!_closing.IsCancellationRequested)
         {
             while (_work.Reader.TryRead(out var work))
             {
                 work.Run();
-                Settle();
+                DrainReady();
                 TickIfDue();
             }
 
             TickIfDue();
-            await _wake.WaitUntilAsync(Math.Min(_lookAt, Math.Min(ToTimestamp(_raft.WakeAt), NextLook)));
+            await _wakeSignal.WaitUntilAsync(Math.Min(_recheckAt, Math.Min(ToTimestamp(_raft.WakeAt), NextCheckAt)));
         }
     }
 
@@ -160,48 +160,48 @@ internal sealed partial class Group : IAsyncDisposable
     {
         if (Now >= _raft.WakeAt)
             _raft.Tick(Now);
-        LookAgain();
-        Settle();
+        RetryReadsIfDue();
+        DrainReady();
     }
 
     /// <summary>Processes <see cref="Ready"/> batches until Raft has no more work.</summary>
-    private void Settle()
+    private void DrainReady()
     {
         do
         {
             while (_raft.TakeReady() is { } ready)
-                Do(ready);
+                HandleReady(ready);
         }
-        while (StandForBest());
+        while (UpdateBid());
         // Everything received from the leader has been persisted by now.
-        if (_log.Forgotten && !_raft.HasForgotten)
-            _log.BroughtUpToDate();
+        if (_log.HasLostState && !_raft.HasLostState)
+            _log.MarkRecovered();
         if (!_raft.Eligible.SequenceEqual(_eligible))
             _eligible = [.. _raft.Eligible];
-        TellSeat();
+        PublishLease();
     }
 
-    private void Do(Ready ready)
+    private void HandleReady(Ready ready)
     {
-        if (ready.MustStore)
+        if (ready.MustPersist)
             _log.Store(ready);
         foreach (var message in ready.Messages)
             _send(message);
-        if (ready.Restores)
+        if (ready.RestoresSnapshot)
         {
             _state = ElectionState.Load(ready.Snapshot!.Data);
-            _appliedTo = _snapshotAt = ready.Snapshot.Index;
+            _appliedIndex = _snapshotIndex = ready.Snapshot.Index;
             _sizeSinceSnapshot = 0;
         }
 
         foreach (var entry in ready.Committed)
             Apply(entry);
-        foreach (var news in ready.Events)
-            Hear(news);
-        if (_appliedTo - _snapshotAt >= EntriesPerSnapshot || _sizeSinceSnapshot >= SizePerSnapshot)
+        foreach (var raftEvent in ready.Events)
+            HandleEvent(raftEvent);
+        if (_appliedIndex - _snapshotIndex >= EntriesPerSnapshot || _sizeSinceSnapshot >= SizePerSnapshot)
         {
-            _raft.Compact(_appliedTo, _state.Save());
-            _snapshotAt = _appliedTo;
+            _raft.Compact(_appliedIndex, _state.Save());
+            _snapshotIndex = _appliedIndex;
             _sizeSinceSnapshot = 0;
         }
     }
@@ -209,61 +209,61 @@ internal sealed partial class Group : IAsyncDisposable
     private void Apply(LogEntry entry)
     {
         _state.Apply(entry);
-        _appliedTo = entry.Index;
+        _appliedIndex = entry.Index;
         _sizeSinceSnapshot += entry.Data.Length;
-        Proposed(entry);
+        CompleteProposal(entry);
     }
 
-    private void Hear(RaftEvent news)
+    private void HandleEvent(RaftEvent raftEvent)
     {
-        switch (news)
+        switch (raftEvent)
         {
             case Elected elected:
-                Grant(elected);
+                OnElected(elected);
                 break;
-            case Lost lost:
-                Lose(lost);
+            case LeadershipLost lost:
+                OnLeadershipLost(lost);
                 break;
             case RoundConfirmed round:
-                Confirmed(round);
+                OnRoundConfirmed(round);
                 break;
             case LeaderSeen seen:
-                Promised(seen.Term, seen.Until);
+                ExtendLease(seen.Term, seen.Until);
                 break;
-            case SeatVacated vacated:
-                Vacated(vacated.Term);
+            case LeaseVacated vacated:
+                OnLeaseVacated(vacated.Term);
                 break;
-            case MajorityMissing missing:
-                _reporter.Majority(_election, missing.Reachable, missing.Eligible);
+            case MajorityLost missing:
+                _reporter.ReportReachability(_election, missing.Reachable, missing.Eligible);
                 break;
-            case MajorityBack:
-                _reporter.Majority(_election, _eligible.Count, _eligible.Count);
+            case MajorityRestored:
+                _reporter.ReportReachability(_election, _eligible.Count, _eligible.Count);
                 break;
         }
     }
 
     /// <summary>Campaigns on behalf of the best candidacy waiting at this peer.</summary>
     /// <returns>Whether the bid submitted to Raft changed.</returns>
-    private bool StandForBest()
+    private bool UpdateBid()
     {
-        var best = _candidacies.Best(_raft.Term, out _lookAt);
-        var bid = best is null ? null : _candidacies.BidOf(best);
-        if (bid == _stood)
+        var best = _candidacies.FindBest(_raft.Term, out _recheckAt);
+        var bid = best is null ? null : _candidacies.GetBid(best);
+        if (bid == _currentBid)
             return false;
-        _stood = bid;
+        _currentBid = bid;
         if (bid is null)
             _raft.Withdraw(Now);
         else
-            _raft.Stand(Now, bid);
+            _raft.SubmitBid(Now, bid);
         return true;
     }
 
-    private void Grant(Elected elected)
+    private void OnElected(Elected elected)
     {
         // Winning clears the bid in Raft, so the next waiting candidacy must be submitted again.
-        _stood = null;
+        _currentBid = null;
         var holder = Holder.Parse(elected.Holder)!;
-        if (_candidacies.Take(holder) is { } waiting &&
+        if (_candidacies.Remove(holder) is { } waiting &&
             waiting.Granted.TrySetResult(new Grant(new Term(_election, holder.Id, elected.Term), ToTimestamp(elected.AnchoredAt))))
         {
             _held = (elected.Term, holder.Id);
@@ -276,21 +276,21 @@ internal sealed partial class Group : IAsyncDisposable
     }
 
     /// <summary>Records the error and fails all pending calls. The in-memory Raft state is not used again.</summary>
-    private void Fail(StoreUnavailableException trouble)
+    private void Fail(StoreUnavailableException error)
     {
-        _trouble = trouble;
-        ForgetCalls(trouble);
+        _error = error;
+        FailPendingCalls(error);
     }
 
-    private void End()
+    private void Close()
     {
         _work.Writer.TryComplete();
-        var ended = new ObjectDisposedException(nameof(QuorumStore));
-        ForgetCalls(ended);
-        _observers.Complete(ended);
+        var disposed = new ObjectDisposedException(nameof(QuorumStore));
+        FailPendingCalls(disposed);
+        _observers.Complete(disposed);
     }
 
     private long ToTimestamp(TimeSpan now) => now == TimeSpan.MaxValue ? long.MaxValue : _origin + now.ToTicksOf(_clock);
 
-    private sealed record Work(Action Run, Action<Exception> Fail);
+    private sealed record WorkItem(Action Run, Action<Exception> Fail);
 }

@@ -4,8 +4,8 @@ namespace AspireElection.Stores.Quorum;
 
 /// <summary>A member's latest heartbeat, or a tombstone if it has left.</summary>
 /// <param name="Member">The member as it reported itself, with times from its own peer's clock.</param>
-/// <param name="Gone">Whether the member left or was removed. A later heartbeat adds it again.</param>
-internal sealed record MemberRow(Member Member, bool Gone)
+/// <param name="IsTombstone">Whether the member left or was removed. A later heartbeat adds it again.</param>
+internal sealed record MemberRow(Member Member, bool IsTombstone)
 {
     public void Write(BinaryWriter writer)
     {
@@ -16,7 +16,7 @@ internal sealed record MemberRow(Member Member, bool Gone)
         writer.Write(Member.Term);
         writer.Write(Member.Joined.UtcTicks);
         writer.Write(Member.LastHeartbeat.UtcTicks);
-        writer.Write(Gone);
+        writer.Write(IsTombstone);
     }
 
     public static MemberRow Read(BinaryReader reader, string election) => new(

@@ -12,22 +12,22 @@ internal sealed class MemberTable(string election, TimeProvider clock)
     /// <summary>
     /// The maximum number of rows. More than this indicates an error, and further members are not listed.
     /// </summary>
-    private const int Most = 10_000;
+    private const int MaxRows = 10_000;
 
     /// <summary>How long a tombstone is kept. Every live peer has received it by then.</summary>
-    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan TombstoneRetention = TimeSpan.FromMinutes(10);
 
     /// <summary>
     /// A tombstone for an unknown member is accepted only if its last heartbeat is more recent than this. Otherwise
     /// peers whose tombstones expire at different times would pass it back and forth forever.
     /// </summary>
-    private static readonly TimeSpan Heard = Remembered * 2;
+    private static readonly TimeSpan MaxTombstoneAge = TombstoneRetention * 2;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<CandidateId, (MemberRow Row, long HeardAt)> _rows = [];
+    private readonly Dictionary<CandidateId, (MemberRow Row, long UpdatedAt)> _rows = [];
 
     /// <summary>Records a heartbeat from a member in this peer's process.</summary>
-    public void Beat(Member self)
+    public void RecordHeartbeat(Member self)
     {
         lock (_gate)
         {
@@ -35,7 +35,7 @@ internal sealed class MemberTable(string election, TimeProvider clock)
             var known = _rows.TryGetValue(self.Id, out var before) ? before.Row : null;
             // A later heartbeat must win even if the clock was set back.
             var at = known is not null && known.Member.LastHeartbeat >= now ? known.Member.LastHeartbeat.AddTicks(10) : now;
-            Put(new MemberRow(self with { Joined = known is { Gone: false } ? known.Member.Joined : at, LastHeartbeat = at }, Gone: false));
+            Put(new MemberRow(self with { Joined = known is { IsTombstone: false } ? known.Member.Joined : at, LastHeartbeat = at }, IsTombstone: false));
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class MemberTable(string election, TimeProvider clock)
         lock (_gate)
         {
             if (_rows.TryGetValue(id, out var known))
-                Put(known.Row with { Gone = true });
+                Put(known.Row with { IsTombstone = true });
         }
     }
 
@@ -53,9 +53,9 @@ internal sealed class MemberTable(string election, TimeProvider clock)
         lock (_gate)
         {
             var oldest = clock.GetTimestamp() - nodeTimeout.ToTicksOf(clock);
-            var stale = _rows.Values.Where(r => !r.Row.Gone && r.HeardAt < oldest).Select(r => r.Row).ToList();
+            var stale = _rows.Values.Where(r => !r.Row.IsTombstone && r.UpdatedAt < oldest).Select(r => r.Row).ToList();
             foreach (var row in stale)
-                Put(row with { Gone = true });
+                Put(row with { IsTombstone = true });
             return stale.Count;
         }
     }
@@ -67,9 +67,9 @@ internal sealed class MemberTable(string election, TimeProvider clock)
             foreach (var row in rows)
             {
                 if (!_rows.TryGetValue(row.Member.Id, out var known)
-                    ? !row.Gone || (clock.GetUtcNow() - row.Member.LastHeartbeat).Duration() < Heard
+                    ? !row.IsTombstone || (clock.GetUtcNow() - row.Member.LastHeartbeat).Duration() < MaxTombstoneAge
                     : row.Member.LastHeartbeat > known.Row.Member.LastHeartbeat ||
-                    (row.Member.LastHeartbeat == known.Row.Member.LastHeartbeat && row.Gone && !known.Row.Gone))
+                    (row.Member.LastHeartbeat == known.Row.Member.LastHeartbeat && row.IsTombstone && !known.Row.IsTombstone))
                 {
                     Put(row);
                 }
@@ -82,8 +82,8 @@ internal sealed class MemberTable(string election, TimeProvider clock)
     {
         lock (_gate)
         {
-            var forgotten = clock.GetTimestamp() - Remembered.ToTicksOf(clock);
-            foreach (var id in _rows.Where(r => r.Value.Row.Gone && r.Value.HeardAt < forgotten).Select(r => r.Key).ToList())
+            var cutoff = clock.GetTimestamp() - TombstoneRetention.ToTicksOf(clock);
+            foreach (var id in _rows.Where(r => r.Value.Row.IsTombstone && r.Value.UpdatedAt < cutoff).Select(r => r.Key).ToList())
                 _rows.Remove(id);
             return [.. _rows.Values.Select(r => r.Row)];
         }
@@ -93,7 +93,7 @@ internal sealed class MemberTable(string election, TimeProvider clock)
     {
         lock (_gate)
         {
-            return _rows.Values.Where(r => !r.Row.Gone).Select(r => r.Row.Member).Ranked();
+            return _rows.Values.Where(r => !r.Row.IsTombstone).Select(r => r.Row.Member).Ranked();
         }
     }
 
@@ -110,7 +110,7 @@ internal sealed class MemberTable(string election, TimeProvider clock)
 
     private void Put(MemberRow row)
     {
-        if (_rows.Count < Most || _rows.ContainsKey(row.Member.Id))
+        if (_rows.Count < MaxRows || _rows.ContainsKey(row.Member.Id))
             _rows[row.Member.Id] = (row, clock.GetTimestamp());
     }
 }

@@ -6,5 +6,5 @@ namespace AspireElection.Stores.Quorum;
 internal static class PeerRandom
 {
     /// <summary>Creates a generator for a single loop. It is not thread-safe.</summary>
-    public static Random New() => new(RandomNumberGenerator.GetInt32(int.MaxValue));
+    public static Random Create() => new(RandomNumberGenerator.GetInt32(int.MaxValue));
 }

@@ -6,22 +6,22 @@ namespace AspireElection.Stores.Quorum;
 /// <summary>Sends requests to peers and awaits their responses, each with a timeout.</summary>
 internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<string, byte[]> send)
 {
-    private readonly ConcurrentDictionary<long, (string Peer, TaskCompletionSource<byte[]?> Answer)> _pending = new();
-    private long _last;
+    private readonly ConcurrentDictionary<long, (string Peer, TaskCompletionSource<byte[]?> Response)> _pending = new();
+    private long _lastNumber;
 
     /// <summary>
     /// Sends a request and returns the response, or null if it timed out or the peer could not serve it.
     /// </summary>
-    public async Task<byte[]?> AskAsync(
-        string peer, string election, Question question, byte[] body, TimeSpan limit, CancellationToken cancellationToken)
+    public async Task<byte[]?> SendAsync(
+        string peer, string election, RequestKind kind, byte[] body, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var number = Interlocked.Increment(ref _last);
-        var answer = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _pending[number] = (peer, answer);
+        var number = Interlocked.Increment(ref _lastNumber);
+        var response = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _pending[number] = (peer, response);
         try
         {
-            send(peer, new PeerMessage.Asked(election, number, question, body).ToBytes());
-            return await answer.Task.WaitAsync(limit, clock, cancellationToken);
+            send(peer, new PeerMessage.Request(election, number, kind, body).ToBytes());
+            return await response.Task.WaitAsync(timeout, clock, cancellationToken);
         }
         catch (TimeoutException)
         {
@@ -37,22 +37,22 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
     /// Sends a request to all other peers concurrently and passes each response to <paramref name="isEnough"/>, until
     /// it returns true, all peers have responded, or the timeout elapses.
     /// </summary>
-    public async Task AskAllAsync(
+    public async Task BroadcastAsync(
         string election,
-        Question question,
+        RequestKind kind,
         byte[] body,
-        TimeSpan limit,
+        TimeSpan timeout,
         Func<string, byte[], bool> isEnough,
         CancellationToken cancellationToken)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var open = peers.Others.Keys.Select(async peer => (Peer: peer, Answer: await OneAsync(peer))).ToList();
-        while (open.Count > 0)
+        var outstanding = peers.Others.Keys.Select(async peer => (Peer: peer, Response: await SendOneAsync(peer))).ToList();
+        while (outstanding.Count > 0)
         {
-            var next = await Task.WhenAny(open);
-            open.Remove(next);
-            var (peer, answer) = await next;
-            if (answer is null || !isEnough(peer, answer))
+            var next = await Task.WhenAny(outstanding);
+            outstanding.Remove(next);
+            var (peer, response) = await next;
+            if (response is null || !isEnough(peer, response))
                 continue;
             await enough.CancelAsync();
             break;
@@ -60,11 +60,11 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
 
         cancellationToken.ThrowIfCancellationRequested();
 
-        async Task<byte[]?> OneAsync(string peer)
+        async Task<byte[]?> SendOneAsync(string peer)
         {
             try
             {
-                return await AskAsync(peer, election, question, body, limit, enough.Token);
+                return await SendAsync(peer, election, kind, body, timeout, enough.Token);
             }
             catch (OperationCanceledException)
             {
@@ -76,27 +76,27 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
 
     /// <summary>
     /// Sends a request to all other peers and waits until a majority has responded. A response counts only if
-    /// <paramref name="take"/> returns true.
+    /// <paramref name="accept"/> returns true.
     /// </summary>
-    public Task AskMajorityAsync(
+    public Task SendToMajorityAsync(
         string election,
-        Question question,
+        RequestKind kind,
         byte[] body,
-        TimeSpan limit,
-        Headcount count,
-        Func<string, byte[], bool> take,
+        TimeSpan timeout,
+        QuorumTally tally,
+        Func<string, byte[], bool> accept,
         CancellationToken cancellationToken) =>
-        AskAllAsync(election, question, body, limit, (peer, answer) =>
+        BroadcastAsync(election, kind, body, timeout, (peer, response) =>
         {
-            if (take(peer, answer))
-                count.Add(peer);
-            return count.IsMajority;
+            if (accept(peer, response))
+                tally.Add(peer);
+            return tally.IsMajority;
         }, cancellationToken);
 
     /// <summary>Completes a pending request if the response comes from the peer that the request was sent to.</summary>
-    public void Hear(string peer, PeerMessage.Answered answered)
+    public void OnResponse(string peer, PeerMessage.Response response)
     {
-        if (_pending.TryGetValue(answered.Number, out var pending) && pending.Peer == peer)
-            pending.Answer.TrySetResult(answered.Body);
+        if (_pending.TryGetValue(response.Number, out var pending) && pending.Peer == peer)
+            pending.Response.TrySetResult(response.Body);
     }
 }

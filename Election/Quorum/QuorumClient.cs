@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 using AspireElection.Stores.Quorum.Transport;
 using AspireElection.Stores.Quorum.Wire;
 using AspireElection.Timing;
@@ -15,8 +15,8 @@ namespace AspireElection.Stores.Quorum;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class QuorumClient : IAsyncDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly PeerList _peers;
     private readonly TimeProvider _clock;
@@ -35,7 +35,7 @@ public sealed class QuorumClient : IAsyncDisposable
         _clock = clock;
         _requests = new PeerRequests(_peers, clock, (peer, content) => _connections!.Send(peer, content));
         _connections = new PeerConnections(
-            _peers, new ClusterKey(clusterKey), clock, new QuorumReporter(NullLogger.Instance, clock), static () => false, Hear);
+            _peers, new ClusterKey(clusterKey), clock, new QuorumReporter(NullLogger.Instance, clock), static () => false, OnMessage);
     }
 
     /// <summary>Yields the lease as known to a majority, and then each change. Polls four times per second.</summary>
@@ -45,26 +45,26 @@ public sealed class QuorumClient : IAsyncDisposable
 
     private async IAsyncEnumerable<Sighting> ObservePeersAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        SeatView? told = null;
+        LeaseView? previous = null;
         while (true)
         {
-            var seat = new SeatView(0, null, TimeSpan.Zero, false);
-            await MajorityAsync(election, Question.Seat, [], (_, answer) =>
+            var view = new LeaseView(0, null, TimeSpan.Zero, false);
+            await QueryMajorityAsync(election, RequestKind.Lease, [], (_, response) =>
             {
-                if (SeatView.Parse(answer) is not { } other)
+                if (LeaseView.Parse(response) is not { } other)
                     return false;
-                seat = seat.Newer(other);
+                view = view.Newer(other);
                 return true;
             }, cancellationToken);
             // Report a renewal, but not a lease that is merely running down.
-            if (told is null || seat.Term != told.Term || seat.Released != told.Released || seat.Left > told.Left - Period / 2 ||
-                seat.Left == TimeSpan.Zero != (told.Left == TimeSpan.Zero))
+            if (previous is null || view.Term != previous.Term || view.Released != previous.Released || view.Remaining > previous.Remaining - PollInterval / 2 ||
+                view.Remaining == TimeSpan.Zero != (previous.Remaining == TimeSpan.Zero))
             {
-                yield return seat.ToSighting(_clock);
+                yield return view.ToSighting(_clock);
             }
 
-            told = seat;
-            await Task.Delay(Period, _clock, cancellationToken);
+            previous = view;
+            await Task.Delay(PollInterval, _clock, cancellationToken);
         }
     }
 
@@ -74,7 +74,7 @@ public sealed class QuorumClient : IAsyncDisposable
     {
         using var detached = CallerContext.Leave();
         var members = new MemberTable(election, _clock);
-        await MajorityAsync(election, Question.Members, members.ToBytes(), (_, answer) => members.TryMerge(answer), cancellationToken);
+        await QueryMajorityAsync(election, RequestKind.Members, members.ToBytes(), (_, response) => members.TryMerge(response), cancellationToken);
         return members.List();
     }
 
@@ -85,7 +85,7 @@ public sealed class QuorumClient : IAsyncDisposable
     public async Task<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return LedgerQuery.Values(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
+        return LedgerQuery.ParseValues(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
     }
 
     /// <summary>Reads the entries of a ledger log, oldest first.</summary>
@@ -95,7 +95,7 @@ public sealed class QuorumClient : IAsyncDisposable
     public async Task<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return LedgerQuery.Log(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
+        return LedgerQuery.ParseLog(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
     }
 
     /// <inheritdoc/>
@@ -110,51 +110,51 @@ public sealed class QuorumClient : IAsyncDisposable
         var body = Bytes.Write(query.Write);
         byte[]? result = null;
         // Only the leader returns a result, after a majority has confirmed its leadership.
-        await _requests.AskAllAsync(election, Question.Read, body, Limit, (_, answer) =>
-            (result = LedgerAnswer.Parse(answer)?.Result) is not null, cancellationToken);
+        await _requests.BroadcastAsync(election, RequestKind.Read, body, RequestTimeout, (_, response) =>
+            (result = LedgerResponse.Parse(response)?.Result) is not null, cancellationToken);
         if (result is not null)
             return result;
-        var known = new Dictionary<string, PeerKnowledge>(StringComparer.Ordinal);
-        await MajorityAsync(election, Question.Knowledge, body, (peer, answer) => PeerKnowledge.Parse(answer) is { } told && known.TryAdd(peer, told), cancellationToken);
-        return PeerKnowledge.Certain(known) ?? throw new StoreUnavailableException(PeerKnowledge.Uncertain);
+        var known = new Dictionary<string, LocalRead>(StringComparer.Ordinal);
+        await QueryMajorityAsync(election, RequestKind.LocalRead, body, (peer, response) => LocalRead.Parse(response) is { } reported && known.TryAdd(peer, reported), cancellationToken);
+        return LocalRead.Resolve(known) ?? throw new StoreUnavailableException(LocalRead.UndeterminedMessage);
     }
 
-    private async Task MajorityAsync(
-        string election, Question question, byte[] body, Func<string, byte[], bool> take, CancellationToken cancellationToken)
+    private async Task QueryMajorityAsync(
+        string election, RequestKind kind, byte[] body, Func<string, byte[], bool> accept, CancellationToken cancellationToken)
     {
-        var count = new Headcount(_peers.Self, await VotersAsync(election, cancellationToken));
-        await _requests.AskMajorityAsync(election, question, body, Limit, count, take, cancellationToken);
-        if (!count.IsMajority)
-            throw NoMajority(count);
+        var tally = new QuorumTally(_peers.Self, await GetVotersAsync(election, cancellationToken));
+        await _requests.SendToMajorityAsync(election, kind, body, RequestTimeout, tally, accept, cancellationToken);
+        if (!tally.IsMajority)
+            throw CreateNoMajorityError(tally);
     }
 
     /// <summary>
     /// Returns the current voters. Peers may have been promoted since startup; voters are never removed, so the longest
     /// reported list wins.
     /// </summary>
-    private async Task<IReadOnlyCollection<string>> VotersAsync(string election, CancellationToken cancellationToken)
+    private async Task<IReadOnlyCollection<string>> GetVotersAsync(string election, CancellationToken cancellationToken)
     {
         if (_peers.Initial.Count == _peers.All.Count)
             return _peers.All;
-        var count = new Headcount(_peers.Self, _peers.Initial);
-        var nothing = Bytes.Write(new LedgerQuery(IsLog: true, string.Empty).Write);
-        await _requests.AskMajorityAsync(election, Question.Knowledge, nothing, Limit, count, (_, answer) =>
+        var tally = new QuorumTally(_peers.Self, _peers.Initial);
+        var emptyQuery = Bytes.Write(new LedgerQuery(IsLog: true, string.Empty).Write);
+        await _requests.SendToMajorityAsync(election, RequestKind.LocalRead, emptyQuery, RequestTimeout, tally, (_, response) =>
         {
-            if (PeerKnowledge.Parse(answer) is not { } told)
+            if (LocalRead.Parse(response) is not { } reported)
                 return false;
-            if (told.Eligible.Count > count.Voters.Count)
-                count.Voters = told.Eligible;
+            if (reported.Eligible.Count > tally.Voters.Count)
+                tally.Voters = reported.Eligible;
             return true;
         }, cancellationToken);
-        return count.IsMajority ? count.Voters : throw NoMajority(count);
+        return tally.IsMajority ? tally.Voters : throw CreateNoMajorityError(tally);
     }
 
-    private StoreUnavailableException NoMajority(Headcount count) =>
-        new(count.NoMajority + _connections.DescribeFailures(count.Silent));
+    private StoreUnavailableException CreateNoMajorityError(QuorumTally tally) =>
+        new(tally.NoMajorityMessage + _connections.DescribeFailures(tally.Unresponsive));
 
-    private void Hear(Connection connection, ReadOnlyMemory<byte> content)
+    private void OnMessage(Connection connection, ReadOnlyMemory<byte> content)
     {
-        if (PeerMessage.Parse(content, connection.Peer, _peers.Self) is PeerMessage.Answered answered)
-            _requests.Hear(connection.Peer, answered);
+        if (PeerMessage.Parse(content, connection.Peer, _peers.Self) is PeerMessage.Response response)
+            _requests.OnResponse(connection.Peer, response);
     }
 }

@@ -9,10 +9,10 @@ internal static partial class QuorumLog
     public static partial void NoMajority(ILogger logger, string election, int reachable, int eligible);
 
     [LoggerMessage(42, LogLevel.Information, "Election '{Election}' has a majority again", EventName = "MajorityIsBack")]
-    public static partial void MajorityIsBack(ILogger logger, string election);
+    public static partial void MajorityRestored(ILogger logger, string election);
 
     [LoggerMessage(43, LogLevel.Warning, "Election '{Election}': the log {Path} ended in an incomplete write; truncated {Bytes} unacknowledged bytes", EventName = "CutOff")]
-    public static partial void CutOff(ILogger logger, string election, string path, long bytes);
+    public static partial void LogTruncated(ILogger logger, string election, string path, long bytes);
 
     [LoggerMessage(44, LogLevel.Error, "Election '{Election}': the Raft loop of this peer failed and will restart: {Trouble}")]
     public static partial void Failed(ILogger logger, string election, string trouble);

@@ -1,10 +1,16 @@
+using System.ComponentModel;
+
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>The options of one <see cref="QuorumStore"/> peer.</summary>
 public sealed class QuorumOptions
 {
     /// <summary>The minimum length of <see cref="ClusterKey"/>, in characters.</summary>
-    public const int ShortestKey = 16;
+    public const int MinKeyLength = 16;
+
+    /// <summary>The previous name of <see cref="MinKeyLength"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public const int ShortestKey = MinKeyLength;
 
     /// <summary>This peer's id, which must be in <see cref="Peers"/>. Only one process at a time may use it.</summary>
     public required string NodeId { get; init; }
@@ -23,7 +29,7 @@ public sealed class QuorumOptions
     public required string DataDirectory { get; init; }
 
     /// <summary>
-    /// The secret shared by all peers, at least <see cref="ShortestKey"/> characters long. It is never sent or logged.
+    /// The secret shared by all peers, at least <see cref="MinKeyLength"/> characters long. It is never sent or logged.
     /// </summary>
     public required string ClusterKey { get; init; }
 
@@ -35,7 +41,7 @@ public sealed class QuorumOptions
     public IReadOnlyCollection<string> InitialLeaders { get; init; } = [];
 
     /// <summary>Validates the options and returns one message per problem.</summary>
-    internal IReadOnlyList<string> Problems()
+    internal IReadOnlyList<string> Validate()
     {
         var problems = new List<string>();
         if (!Peers.ContainsKey(NodeId))
@@ -50,12 +56,12 @@ public sealed class QuorumOptions
                 problems.Add($"{nameof(Peers)} has '{address}' for '{id}'; allowed: http://host:port");
         }
 
-        foreach (var same in Peers.Where(p => p.Value.IsAbsoluteUri).GroupBy(p => p.Value.Authority, p => p.Key).Where(same => same.Count() > 1))
-            problems.Add($"{nameof(Peers)} has the address '{same.Key}' for {string.Join(" and ", same.Select(id => $"'{id}'"))}; allowed: a unique address for each peer");
+        foreach (var duplicates in Peers.Where(p => p.Value.IsAbsoluteUri).GroupBy(p => p.Value.Authority, p => p.Key).Where(duplicates => duplicates.Count() > 1))
+            problems.Add($"{nameof(Peers)} has the address '{duplicates.Key}' for {string.Join(" and ", duplicates.Select(id => $"'{id}'"))}; allowed: a unique address for each peer");
         foreach (var id in InitialLeaders.Where(id => !Peers.ContainsKey(id)))
             problems.Add($"{nameof(InitialLeaders)} has '{id}', which {nameof(Peers)} does not contain");
-        if (ClusterKey.Length < ShortestKey)
-            problems.Add($"{nameof(ClusterKey)} has {ClusterKey.Length} characters; allowed: at least {ShortestKey}");
+        if (ClusterKey.Length < MinKeyLength)
+            problems.Add($"{nameof(ClusterKey)} has {ClusterKey.Length} characters; allowed: at least {MinKeyLength}");
         return problems;
     }
 }

@@ -9,11 +9,11 @@ namespace AspireElection.Stores.Quorum;
 /// </summary>
 internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<string, int, int>? majority = null, Action<string>? dropped = null)
 {
-    private const int MostRemembered = 256;
+    private const int MaxThrottleKeys = 256;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ThrottleInterval = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<string, long> _saidAt = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _lastLoggedAt = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, int> _missing = new(StringComparer.Ordinal);
     private long _refused;
 
@@ -24,13 +24,13 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
     public void SightingDropped(string election) => dropped?.Invoke(election);
 
     /// <summary>Reports how many voters were recently reachable, including this peer.</summary>
-    public void Majority(string election, int reachable, int eligible)
+    public void ReportReachability(string election, int reachable, int eligible)
     {
         if (reachable > eligible / 2)
         {
             if (!_missing.TryRemove(election, out _))
                 return;
-            QuorumLog.MajorityIsBack(logger, election);
+            QuorumLog.MajorityRestored(logger, election);
             majority?.Invoke(election, reachable, eligible);
             return;
         }
@@ -42,53 +42,53 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
         majority?.Invoke(election, reachable, eligible);
     }
 
-    public void CutOff(string election, string path, long bytes) => QuorumLog.CutOff(logger, election, path, bytes);
+    public void LogTruncated(string election, string path, long bytes) => QuorumLog.LogTruncated(logger, election, path, bytes);
 
-    public void Failed(string election, string trouble)
+    public void Failed(string election, string error)
     {
-        if (IsTime($"failed {election}"))
-            QuorumLog.Failed(logger, election, trouble);
+        if (ShouldLog($"failed {election}"))
+            QuorumLog.Failed(logger, election, error);
     }
 
     public void ConnectionFailed(string peer, Exception failure)
     {
-        if (IsTime($"connection {peer}"))
+        if (ShouldLog($"connection {peer}"))
             QuorumLog.ConnectionFailed(logger, peer, failure.GetType().Name, failure.Message.ReplaceLineEndings(" "));
     }
 
-    public void Temporary(string folder) => QuorumLog.Temporary(logger, folder);
+    public void TemporaryDataFolder(string folder) => QuorumLog.Temporary(logger, folder);
 
     /// <summary>Reports that this peer refused a connection.</summary>
     /// <param name="peer">The id that the remote side claimed; null if it is unknown.</param>
-    /// <param name="why">The reason for the refusal.</param>
-    public void Refused(string? peer, ConnectionRefusal why)
+    /// <param name="reason">The reason for the refusal.</param>
+    public void Refused(string? peer, ConnectionRefusal reason)
     {
         var count = Interlocked.Increment(ref _refused);
-        if (IsTime($"refused {peer} {why}"))
-            QuorumLog.Refused(logger, peer is { Length: > 0 } ? $"peer {peer}" : "an unknown client", Text(why), count);
+        if (ShouldLog($"refused {peer} {reason}"))
+            QuorumLog.Refused(logger, peer is { Length: > 0 } ? $"peer {peer}" : "an unknown client", Describe(reason), count);
     }
 
-    public void RefusedBy(string peer, ConnectionRefusal why)
+    public void RefusedBy(string peer, ConnectionRefusal reason)
     {
-        if (IsTime($"refused by {peer} {why}"))
-            QuorumLog.RefusedBy(logger, peer, Text(why));
+        if (ShouldLog($"refused by {peer} {reason}"))
+            QuorumLog.RefusedBy(logger, peer, Describe(reason));
     }
 
-    public static string Text(ConnectionRefusal why) => why switch
+    public static string Describe(ConnectionRefusal reason) => reason switch
     {
         ConnectionRefusal.Key => "the cluster keys differ; give all peers the same ELECTION_CLUSTER_KEY",
         ConnectionRefusal.List => "the lists of peers or initial leaders differ; give all peers the same ids",
         _ => "the address belongs to a different peer than configured, or to the connecting peer itself; correct the peer addresses",
     };
 
-    private bool IsTime(string what)
+    private bool ShouldLog(string key)
     {
         var now = clock.GetTimestamp();
-        if (_saidAt.TryGetValue(what, out var at) && clock.GetElapsedTime(at) < Pause)
+        if (_lastLoggedAt.TryGetValue(key, out var at) && clock.GetElapsedTime(at) < ThrottleInterval)
             return false;
-        if (_saidAt.Count >= MostRemembered)
-            _saidAt.Clear();
-        _saidAt[what] = now;
+        if (_lastLoggedAt.Count >= MaxThrottleKeys)
+            _lastLoggedAt.Clear();
+        _lastLoggedAt[key] = now;
         return true;
     }
 }

@@ -1,5 +1,5 @@
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 using AspireElection.Stores.Quorum.Wire;
 using AspireElection.Timing;
 
@@ -8,23 +8,23 @@ namespace AspireElection.Stores.Quorum;
 /// <content>The ledger: writes through the leader, and reads confirmed by a majority.</content>
 public sealed partial class QuorumStore
 {
-    private const int LongestKey = 1024;
-    private const int LongestText = 256 * 1024;
+    private const int MaxKeyLength = 1024;
+    private const int MaxValueLength = 256 * 1024;
 
     /// <summary>
     /// How long one call keeps trying to reach a leader, or a majority that can determine the result.
     /// </summary>
-    private static readonly TimeSpan LedgerLimit = RequestBound.Longest;
+    private static readonly TimeSpan LedgerTimeout = RequestTimeout.Max;
 
-    private static readonly TimeSpan LeaderLimit = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LeaderRequestTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
     /// The timeout of a forwarded write. It is longer than for other requests because a write that times out must not
     /// be retried.
     /// </summary>
-    private static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan LedgerPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LedgerRetryDelay = TimeSpan.FromMilliseconds(20);
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
@@ -32,7 +32,7 @@ public sealed partial class QuorumStore
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(prefix);
-        return LedgerQuery.Values(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
+        return LedgerQuery.ParseValues(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
     }
 
     /// <inheritdoc/>
@@ -40,7 +40,7 @@ public sealed partial class QuorumStore
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(log);
-        return LedgerQuery.Log(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
+        return LedgerQuery.ParseLog(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
     }
 
     /// <inheritdoc/>
@@ -71,16 +71,16 @@ public sealed partial class QuorumStore
         using var detached = CallerContext.Leave();
         if (!_peers.All.Contains(peer))
             throw new ArgumentException($"'{peer}' is not a known peer; the peers are {string.Join(", ", _peers.All)}", nameof(peer));
-        var why = await AskLeaderAsync(
+        var rejection = await CallLeaderAsync(
             election,
-            Question.MakeEligible,
+            RequestKind.MakeEligible,
             Bytes.Write(w => w.Write(peer)),
             group => group.MakeEligibleAsync(peer, cancellationToken),
-            answer => answer.Outcome == LedgerOutcome.Done || answer.Why == Refusal.AlreadyEligible,
+            response => response.Outcome == LedgerOutcome.Done || response.Reason == Refusal.AlreadyEligible,
             cancellationToken);
-        if (why is not null)
+        if (rejection is not null)
         {
-            throw new StoreUnavailableException($"quorum: {peer} was not made eligible: " + (why.Why switch
+            throw new StoreUnavailableException($"quorum: {peer} was not made eligible: " + (rejection.Reason switch
             {
                 Refusal.Behind => "it is not responding to the leader or has not caught up yet",
                 Refusal.ChangePending => "the previous membership change is not committed yet",
@@ -92,17 +92,17 @@ public sealed partial class QuorumStore
     private async ValueTask WriteAsync(Term term, LedgerCommand command, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(term);
-        if (command.Key.Length > LongestKey || command.Text.Length > LongestText)
-            throw new ArgumentException($"The ledger accepts keys of up to {LongestKey} and values of up to {LongestText} characters.", nameof(command));
-        var why = await AskLeaderAsync(
+        if (command.Key.Length > MaxKeyLength || command.Text.Length > MaxValueLength)
+            throw new ArgumentException($"The ledger accepts keys of up to {MaxKeyLength} and values of up to {MaxValueLength} characters.", nameof(command));
+        var rejection = await CallLeaderAsync(
             term.Election,
-            Question.Write,
+            RequestKind.Write,
             new ForwardedWrite(term.Candidate, term.Token, command).ToBytes(),
             group => group.WriteAsync(term, command, cancellationToken),
-            answer => answer.Outcome is LedgerOutcome.Done or LedgerOutcome.Stale or LedgerOutcome.Full or LedgerOutcome.Unknown,
+            response => response.Outcome is LedgerOutcome.Done or LedgerOutcome.Stale or LedgerOutcome.Full or LedgerOutcome.Unknown,
             cancellationToken,
-            stale: () => new StaleTermException(term));
-        if (why is not null)
+            createStaleError: () => new StaleTermException(term));
+        if (rejection is not null)
             throw new StoreUnavailableException("quorum: the write was rejected because there is no leader or too many writes are pending");
     }
 
@@ -110,63 +110,63 @@ public sealed partial class QuorumStore
     /// Runs a request on the leader, retrying until the response is final. Returns null on success, or the last
     /// response on timeout.
     /// </summary>
-    private async Task<LedgerAnswer?> AskLeaderAsync(
+    private async Task<LedgerResponse?> CallLeaderAsync(
         string election,
-        Question question,
+        RequestKind kind,
         byte[] body,
-        Func<Group, Task<LedgerAnswer>> here,
-        Func<LedgerAnswer, bool> isLast,
+        Func<Group, Task<LedgerResponse>> callLocal,
+        Func<LedgerResponse, bool> isFinal,
         CancellationToken cancellationToken,
-        Func<Exception>? stale = null)
+        Func<Exception>? createStaleError = null)
     {
-        var end = _clock.After(LedgerLimit);
+        var deadline = _clock.After(LedgerTimeout);
         while (true)
         {
-            var answer = await here(Of(election));
-            if (answer is { Outcome: LedgerOutcome.Elsewhere, Leader: { } leader })
+            var response = await callLocal(GetGroup(election));
+            if (response is { Outcome: LedgerOutcome.Redirect, Leader: { } leader })
             {
-                var isWrite = question == Question.Write;
-                var said = await _requests.AskAsync(leader, election, question, body, isWrite ? WriteLimit : LeaderLimit, cancellationToken);
+                var isWrite = kind == RequestKind.Write;
+                var reply = await _requests.SendAsync(leader, election, kind, body, isWrite ? WriteTimeout : LeaderRequestTimeout, cancellationToken);
                 // Without a response the outcome of a write is unknown, and a retry could apply it twice.
-                answer = (said is null ? null : LedgerAnswer.Parse(said)) ?? (isWrite ? LedgerAnswer.Unknown : answer);
+                response = (reply is null ? null : LedgerResponse.Parse(reply)) ?? (isWrite ? LedgerResponse.Unknown : response);
             }
 
-            if (isLast(answer))
+            if (isFinal(response))
             {
-                return answer.Outcome switch
+                return response.Outcome switch
                 {
-                    LedgerOutcome.Stale when stale is not null => throw stale(),
+                    LedgerOutcome.Stale when createStaleError is not null => throw createStaleError(),
                     LedgerOutcome.Full => throw new StoreUnavailableException(
-                        $"quorum: the ledger of election '{election}' is full ({ElectionState.LargestLedger} characters); store less data"),
+                        $"quorum: the ledger of election '{election}' is full ({ElectionState.MaxLedgerSize} characters); store less data"),
                     LedgerOutcome.Unknown => throw new StoreUnavailableException(
                         "quorum: the leader did not confirm the write, or its term ended first; the write may or may not have been applied, so read before retrying"),
                     _ => null,
                 };
             }
 
-            if (_clock.GetTimestamp() >= end)
-                return answer;
-            await Task.Delay(LedgerPause, _clock, cancellationToken);
+            if (_clock.GetTimestamp() >= deadline)
+                return response;
+            await Task.Delay(LedgerRetryDelay, _clock, cancellationToken);
         }
     }
 
     private async Task<byte[]> ReadAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
     {
-        var end = _clock.After(LedgerLimit);
+        var deadline = _clock.After(LedgerTimeout);
         while (true)
         {
-            var answer = await ReadHereAsync(election, query, cancellationToken);
-            if (answer is { Outcome: LedgerOutcome.Elsewhere, Leader: { } leader } &&
-                await _requests.AskAsync(leader, election, Question.Read, Bytes.Write(query.Write), LeaderLimit, cancellationToken) is { } said)
+            var response = await ReadLocalAsync(election, query, cancellationToken);
+            if (response is { Outcome: LedgerOutcome.Redirect, Leader: { } leader } &&
+                await _requests.SendAsync(leader, election, RequestKind.Read, Bytes.Write(query.Write), LeaderRequestTimeout, cancellationToken) is { } reply)
             {
-                answer = LedgerAnswer.Parse(said) ?? answer;
+                response = LedgerResponse.Parse(reply) ?? response;
             }
 
-            if ((answer.Result ?? await ReadWithoutLeaderAsync(election, query, cancellationToken)) is { } result)
+            if ((response.Result ?? await ReadWithoutLeaderAsync(election, query, cancellationToken)) is { } result)
                 return result;
-            if (_clock.GetTimestamp() >= end)
-                throw new StoreUnavailableException(PeerKnowledge.Uncertain);
-            await Task.Delay(LedgerPause, _clock, cancellationToken);
+            if (_clock.GetTimestamp() >= deadline)
+                throw new StoreUnavailableException(LocalRead.UndeterminedMessage);
+            await Task.Delay(LedgerRetryDelay, _clock, cancellationToken);
         }
     }
 
@@ -174,31 +174,31 @@ public sealed partial class QuorumStore
     /// Reads from the local group with a timeout, because a leader without a majority would not respond until its lease
     /// expires.
     /// </summary>
-    private async Task<LedgerAnswer> ReadHereAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
+    private async Task<LedgerResponse> ReadLocalAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(LedgerLimit, _clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var timeout = new CancellationTokenSource(LedgerTimeout, _clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            return await Of(election).ReadAsync(query, either.Token);
+            return await GetGroup(election).ReadAsync(query, linked.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new StoreUnavailableException($"quorum: this peer is the leader, but no majority confirmed it within {LedgerLimit.TotalSeconds:0} s");
+            throw new StoreUnavailableException($"quorum: this peer is the leader, but no majority confirmed it within {LedgerTimeout.TotalSeconds:0} s");
         }
     }
 
     /// <summary>
-    /// Reads from a majority of the peers while there is no leader. See <see cref="PeerKnowledge.Certain"/>.
+    /// Reads from a majority of the peers while there is no leader. See <see cref="LocalRead.Resolve"/>.
     /// </summary>
     /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>
     private async Task<byte[]?> ReadWithoutLeaderAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
     {
-        var known = new Dictionary<string, PeerKnowledge>(StringComparer.Ordinal)
+        var known = new Dictionary<string, LocalRead>(StringComparer.Ordinal)
         {
-            [_peers.Self] = await Of(election).KnowledgeAsync(query, cancellationToken),
+            [_peers.Self] = await GetGroup(election).GetLocalReadAsync(query, cancellationToken),
         };
-        await AskMajorityAsync(election, Question.Knowledge, Bytes.Write(query.Write), (peer, answer) => PeerKnowledge.Parse(answer) is { } told && known.TryAdd(peer, told), cancellationToken);
-        return PeerKnowledge.Certain(known);
+        await QueryMajorityAsync(election, RequestKind.LocalRead, Bytes.Write(query.Write), (peer, response) => LocalRead.Parse(response) is { } reported && known.TryAdd(peer, reported), cancellationToken);
+        return LocalRead.Resolve(known);
     }
 }

@@ -6,14 +6,14 @@ namespace AspireElection.Stores.Quorum;
 public sealed partial class QuorumStore
 {
     /// <summary>How long to wait for a majority to respond.</summary>
-    private static readonly TimeSpan MajorityLimit = TimeSpan.FromMilliseconds(700);
+    private static readonly TimeSpan MajorityTimeout = TimeSpan.FromMilliseconds(700);
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
-        MembersOf(self.Election).Beat(self);
+        GetMembers(self.Election).RecordHeartbeat(self);
         return await ExchangeAsync(self.Election, cancellationToken);
     }
 
@@ -30,7 +30,7 @@ public sealed partial class QuorumStore
         using var detached = CallerContext.Leave();
         // Fetch the other peers' rows first, because only a known member can be marked as having left.
         await ExchangeAsync(election, cancellationToken);
-        MembersOf(election).Leave(id);
+        GetMembers(election).Leave(id);
         await ExchangeAsync(election, cancellationToken);
     }
 
@@ -39,7 +39,7 @@ public sealed partial class QuorumStore
     {
         using var detached = CallerContext.Leave();
         await ExchangeAsync(election, cancellationToken);
-        var removed = MembersOf(election).RemoveStale(nodeTimeout);
+        var removed = GetMembers(election).RemoveStale(nodeTimeout);
         if (removed > 0)
             await ExchangeAsync(election, cancellationToken);
         return removed;
@@ -48,8 +48,8 @@ public sealed partial class QuorumStore
     /// <summary>Exchanges member tables with the other peers. A majority must respond.</summary>
     private async Task<IReadOnlyList<Member>> ExchangeAsync(string election, CancellationToken cancellationToken)
     {
-        var members = MembersOf(election);
-        await AskMajorityAsync(election, Question.Members, members.ToBytes(), (_, answer) => members.TryMerge(answer), cancellationToken);
+        var members = GetMembers(election);
+        await QueryMajorityAsync(election, RequestKind.Members, members.ToBytes(), (_, response) => members.TryMerge(response), cancellationToken);
         return members.List();
     }
 
@@ -57,35 +57,35 @@ public sealed partial class QuorumStore
     /// Sends a request to all other peers and waits until a majority of the voters, including this peer, has responded.
     /// </summary>
     /// <param name="election">The election name.</param>
-    /// <param name="question">The request type.</param>
+    /// <param name="kind">The request type.</param>
     /// <param name="body">The request payload.</param>
-    /// <param name="take">Processes a response; returns false if the response does not count.</param>
+    /// <param name="accept">Processes a response; returns false if the response does not count.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>
-    private async Task AskMajorityAsync(
-        string election, Question question, byte[] body, Func<string, byte[], bool> take, CancellationToken cancellationToken)
+    private async Task QueryMajorityAsync(
+        string election, RequestKind kind, byte[] body, Func<string, byte[], bool> accept, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var count = new Headcount(_peers.Self, Of(election).Eligible);
-        if (!count.IsMajority)
+        var tally = new QuorumTally(_peers.Self, GetGroup(election).Eligible);
+        if (!tally.IsMajority)
         {
-            await _requests.AskMajorityAsync(election, question, body, MajorityLimit, count, take, cancellationToken);
+            await _requests.SendToMajorityAsync(election, kind, body, MajorityTimeout, tally, accept, cancellationToken);
         }
         else
         {
             // This peer is the only voter, so it sends the request without waiting for responses.
             foreach (var peer in _peers.Others.Keys)
-                _ = _requests.AskAsync(peer, election, question, body, MajorityLimit, cancellationToken).ContinueWith(
+                _ = _requests.SendAsync(peer, election, kind, body, MajorityTimeout, cancellationToken).ContinueWith(
                     static t => _ = t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         }
 
-        _reporter.Majority(election, count.Reached, count.Voters.Count);
-        if (!count.IsMajority)
+        _reporter.ReportReachability(election, tally.Reached, tally.Voters.Count);
+        if (!tally.IsMajority)
         {
-            var state = IsCut() ? "isolated by a failover test" : "did not respond";
+            var state = IsIsolated() ? "isolated by a failover test" : "did not respond";
             throw new StoreUnavailableException(
-                $"{count.NoMajority} ({string.Join(", ", count.Silent)} {state})" +
-                _connections.DescribeFailures(count.Silent));
+                $"{tally.NoMajorityMessage} ({string.Join(", ", tally.Unresponsive)} {state})" +
+                _connections.DescribeFailures(tally.Unresponsive));
         }
     }
 }

@@ -1,4 +1,4 @@
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 using AspireElection.Stores.Quorum.Transport;
 using AspireElection.Stores.Quorum.Wire;
 
@@ -10,25 +10,25 @@ public sealed partial class QuorumStore
     /// <summary>
     /// The maximum number of requests served concurrently. Further requests are dropped, and the sender retries.
     /// </summary>
-    private const int MostQuestions = 512;
+    private const int MaxConcurrentRequests = 512;
 
     /// <summary>The time limit for serving a request. No requester waits longer than this.</summary>
-    private static readonly TimeSpan AnswerLimit = RequestBound.Longest;
+    private static readonly TimeSpan ResponseTimeout = RequestTimeout.Max;
 
-    private int _answering;
+    private int _activeRequests;
 
-    private void Hear(Connection connection, ReadOnlyMemory<byte> content)
+    private void OnMessage(Connection connection, ReadOnlyMemory<byte> content)
     {
         switch (PeerMessage.Parse(content, connection.Peer, _peers.Self))
         {
-            case PeerMessage.Said said when connection.Peer != Claim.Client:
-                TryOf(said.Election)?.Hear(said.Message);
+            case PeerMessage.Raft raft when connection.Peer != Claim.Client:
+                TryGetGroup(raft.Election)?.Receive(raft.Message);
                 break;
-            case PeerMessage.Asked asked:
-                _ = AnswerAsync(connection, asked);
+            case PeerMessage.Request request:
+                _ = HandleRequestAsync(connection, request);
                 break;
-            case PeerMessage.Answered answered:
-                _requests.Hear(connection.Peer, answered);
+            case PeerMessage.Response response:
+                _requests.OnResponse(connection.Peer, response);
                 break;
         }
     }
@@ -37,11 +37,11 @@ public sealed partial class QuorumStore
     /// Returns the election's group, or null if the name is invalid, the election limit is reached, or the store is
     /// disposed.
     /// </summary>
-    private Group? TryOf(string election)
+    private Group? TryGetGroup(string election)
     {
         try
         {
-            return Of(election);
+            return GetGroup(election);
         }
         catch (Exception refused) when (refused is ArgumentException or StoreUnavailableException or ObjectDisposedException)
         {
@@ -50,19 +50,19 @@ public sealed partial class QuorumStore
         }
     }
 
-    private async Task AnswerAsync(Connection connection, PeerMessage.Asked asked)
+    private async Task HandleRequestAsync(Connection connection, PeerMessage.Request request)
     {
-        if (Interlocked.Increment(ref _answering) > MostQuestions)
+        if (Interlocked.Increment(ref _activeRequests) > MaxConcurrentRequests)
         {
-            Interlocked.Decrement(ref _answering);
+            Interlocked.Decrement(ref _activeRequests);
             return;
         }
 
-        byte[]? answer = null;
+        byte[]? response = null;
         try
         {
-            using var limit = new CancellationTokenSource(AnswerLimit, _clock);
-            answer = await AnswerAsync(asked, connection.Peer == Claim.Client, limit.Token);
+            using var timeout = new CancellationTokenSource(ResponseTimeout, _clock);
+            response = await HandleRequestAsync(request, connection.Peer == Claim.Client, timeout.Token);
         }
         catch (Exception failure) when (failure is StoreUnavailableException or OperationCanceledException or ObjectDisposedException or ArgumentException)
         {
@@ -70,49 +70,49 @@ public sealed partial class QuorumStore
         }
         finally
         {
-            Interlocked.Decrement(ref _answering);
+            Interlocked.Decrement(ref _activeRequests);
         }
 
-        connection.Send(new PeerMessage.Answered(asked.Number, answer).ToBytes());
+        connection.Send(new PeerMessage.Response(request.Number, response).ToBytes());
     }
 
-    private async Task<byte[]?> AnswerAsync(PeerMessage.Asked asked, bool byClient, CancellationToken cancellationToken)
+    private async Task<byte[]?> HandleRequestAsync(PeerMessage.Request request, bool isFromClient, CancellationToken cancellationToken)
     {
         // A read-only client must not create groups, which count toward this peer's election limit.
-        if (byClient && !Knows(asked.Election))
-            return AnswerWithNothing(asked);
-        var group = Of(asked.Election);
-        switch (asked.Question)
+        if (isFromClient && !IsKnownElection(request.Election))
+            return CreateEmptyResponse(request);
+        var group = GetGroup(request.Election);
+        switch (request.RequestKind)
         {
-            case Question.Members:
-                var members = MembersOf(asked.Election);
-                if (!byClient)
-                    members.TryMerge(asked.Body);
+            case RequestKind.Members:
+                var members = GetMembers(request.Election);
+                if (!isFromClient)
+                    members.TryMerge(request.Body);
                 return members.ToBytes();
-            case Question.Seat:
-                return (await group.SeatAsync(cancellationToken)).ToBytes();
-            case Question.Knowledge when Bytes.TryRead(asked.Body, LedgerQuery.Read) is { } query:
-                return (await group.KnowledgeAsync(query, cancellationToken)).ToBytes();
-            case Question.Read when Bytes.TryRead(asked.Body, LedgerQuery.Read) is { } query:
+            case RequestKind.Lease:
+                return (await group.GetLeaseAsync(cancellationToken)).ToBytes();
+            case RequestKind.LocalRead when Bytes.TryRead(request.Body, LedgerQuery.Read) is { } query:
+                return (await group.GetLocalReadAsync(query, cancellationToken)).ToBytes();
+            case RequestKind.Read when Bytes.TryRead(request.Body, LedgerQuery.Read) is { } query:
                 return (await group.ReadAsync(query, cancellationToken)).ToBytes();
-            case Question.Write when !byClient && ForwardedWrite.Parse(asked.Body) is { } write:
-                return (await group.WriteAsync(write.Term(asked.Election), write.Command, cancellationToken)).ToBytes();
-            case Question.MakeEligible when !byClient && Bytes.TryRead(asked.Body, r => r.ReadString()) is { } peer:
+            case RequestKind.Write when !isFromClient && ForwardedWrite.Parse(request.Body) is { } write:
+                return (await group.WriteAsync(write.Term(request.Election), write.Command, cancellationToken)).ToBytes();
+            case RequestKind.MakeEligible when !isFromClient && Bytes.TryRead(request.Body, r => r.ReadString()) is { } peer:
                 return (await group.MakeEligibleAsync(peer, cancellationToken)).ToBytes();
             default:
                 return null;
         }
     }
 
-    private bool Knows(string election) => _groups.ContainsKey(election) ||
-        (ElectionOptionsValidator.IsName(election) && Directory.Exists(Path.GetDirectoryName(_folder.LogOf(election))));
+    private bool IsKnownElection(string election) => _groups.ContainsKey(election) ||
+        (ElectionOptionsValidator.IsName(election) && Directory.Exists(Path.GetDirectoryName(_folder.GetLogPath(election))));
 
-    private byte[]? AnswerWithNothing(PeerMessage.Asked asked) => asked.Question switch
+    private byte[]? CreateEmptyResponse(PeerMessage.Request request) => request.RequestKind switch
     {
-        Question.Members => new MemberTable(asked.Election, _clock).ToBytes(),
-        Question.Seat => new SeatView(0, null, TimeSpan.Zero, false).ToBytes(),
-        Question.Knowledge when Bytes.TryRead(asked.Body, LedgerQuery.Read) is { } query =>
-            new PeerKnowledge(0, 0, _peers.Initial, query.Of(new ElectionState())).ToBytes(),
+        RequestKind.Members => new MemberTable(request.Election, _clock).ToBytes(),
+        RequestKind.Lease => new LeaseView(0, null, TimeSpan.Zero, false).ToBytes(),
+        RequestKind.LocalRead when Bytes.TryRead(request.Body, LedgerQuery.Read) is { } query =>
+            new LocalRead(0, 0, _peers.Initial, query.Execute(new ElectionState())).ToBytes(),
         _ => null,
     };
 }

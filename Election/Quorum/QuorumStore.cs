@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
 using AspireElection.Stores.Quorum.Protocol;
@@ -26,7 +27,7 @@ namespace AspireElection.Stores.Quorum;
 /// </remarks>
 public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
 {
-    private const int MostElections = 1000;
+    private const int MaxElections = 1000;
 
     private readonly PeerList _peers;
     private readonly PeerFolder _folder;
@@ -59,16 +60,16 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
         QuorumOptions options, TimeProvider clock, ILogger? logger, Action<string, int, int>? majority, Action<string>? dropped)
     {
         ArgumentNullException.ThrowIfNull(options);
-        if (options.Problems() is { Count: > 0 } problems)
+        if (options.Validate() is { Count: > 0 } problems)
             throw new ArgumentException(string.Join("; ", problems), nameof(options));
         _clock = clock;
         _peers = new PeerList(options.NodeId, options.Peers, options.InitialLeaders);
         _folder = new PeerFolder(options.DataDirectory, options.NodeId);
         _reporter = new QuorumReporter(logger ?? NullLogger.Instance, clock, majority, dropped);
         if (_folder.IsTemporary)
-            _reporter.Temporary(_folder.Root);
+            _reporter.TemporaryDataFolder(_folder.Root);
         _requests = new PeerRequests(_peers, clock, (peer, content) => _connections!.Send(peer, content));
-        _connections = new PeerConnections(_peers, new ClusterKey(options.ClusterKey), clock, _reporter, () => IsCut(), Hear);
+        _connections = new PeerConnections(_peers, new ClusterKey(options.ClusterKey), clock, _reporter, () => IsIsolated(), OnMessage);
     }
 
     /// <inheritdoc/>
@@ -88,7 +89,11 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     /// While this function returns true, all traffic to and from other peers is dropped, as if the connections were
     /// down. Used for failover tests.
     /// </summary>
-    public Func<bool> IsCut { get; set; } = static () => false;
+    public Func<bool> IsIsolated { get; set; } = static () => false;
+
+    /// <summary>The previous name of <see cref="IsIsolated"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Func<bool> IsCut { get => IsIsolated; set => IsIsolated = value; }
 
     /// <summary>The total number of connections refused from unknown clients or peers of another cluster.</summary>
     internal long RefusedConnections => _reporter.Refusals;
@@ -108,18 +113,22 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     /// Flushes pending messages and closes all connections within half a second. Call this when the host stops if its
     /// web server waits for open requests. The store is unusable afterward.
     /// </summary>
-    public Task CloseLinesAsync()
+    public Task CloseConnectionsAsync()
     {
         using var detached = CallerContext.Leave();
         return _connections.CloseAsync();
     }
+
+    /// <summary>The previous name of <see cref="CloseConnectionsAsync"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Task CloseLinesAsync() => CloseConnectionsAsync();
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
-        return await Of(candidacy.Election).AcquireAsync(candidacy, cancellationToken);
+        return await GetGroup(candidacy.Election).AcquireAsync(candidacy, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -127,7 +136,7 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
-        return await Of(term.Election).RenewAsync(term, leaseDuration, cancellationToken);
+        return await GetGroup(term.Election).RenewAsync(term, leaseDuration, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -135,7 +144,7 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
-        await Of(term.Election).ReleaseAsync(term, cancellationToken);
+        await GetGroup(term.Election).ReleaseAsync(term, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -144,21 +153,21 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
 
     private async IAsyncEnumerable<Sighting> ObserveGroupAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var group = Of(election);
-        using var news = group.Subscribe();
-        var seat = await group.SeatAsync(cancellationToken);
-        await AskMajorityAsync(election, Question.Seat, [], (_, answer) =>
+        var group = GetGroup(election);
+        using var subscription = group.Subscribe();
+        var view = await group.GetLeaseAsync(cancellationToken);
+        await QueryMajorityAsync(election, RequestKind.Lease, [], (_, response) =>
         {
-            if (SeatView.Parse(answer) is { } other)
-                seat = seat.Newer(other);
+            if (LeaseView.Parse(response) is { } other)
+                view = view.Newer(other);
             return true;
         }, cancellationToken);
-        var first = seat.ToSighting(_clock);
+        var first = view.ToSighting(_clock);
         yield return first;
-        await foreach (var sighting in news.ReadAsync(cancellationToken))
+        await foreach (var sighting in subscription.ReadAsync(cancellationToken))
         {
             // This peer may lag behind the peers that were queried, so skip leaders of older terms.
-            if (sighting.Leader is null || sighting.Leader.Term >= seat.Term)
+            if (sighting.Leader is null || sighting.Leader.Term >= view.Term)
                 yield return sighting;
         }
     }
@@ -176,22 +185,22 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     }
 
     /// <summary>Returns the number of candidacies waiting at this peer.</summary>
-    internal Task<int> WaitingAsync(string election) => Of(election).WaitingAsync(CancellationToken.None);
+    internal Task<int> CountWaitingAsync(string election) => GetGroup(election).CountWaitingAsync(CancellationToken.None);
 
-    private Group Of(string election)
+    private Group GetGroup(string election)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
         if (_groups.TryGetValue(election, out var known))
             return known.Value;
         if (!ElectionOptionsValidator.IsName(election))
             throw new ArgumentException($"'{election}' is not a valid election name; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -", nameof(election));
-        if (_groups.Count >= MostElections)
-            throw new StoreUnavailableException($"quorum: this peer has reached the limit of {MostElections} elections; distribute them across more clusters");
+        if (_groups.Count >= MaxElections)
+            throw new StoreUnavailableException($"quorum: this peer has reached the limit of {MaxElections} elections; distribute them across more clusters");
         return _groups.GetOrAdd(election, name => new Lazy<Group>(() => new Group(
-            name, _peers, _folder.LogOf(name), _clock, PeerRandom.New(), message => Send(name, message), _reporter))).Value;
+            name, _peers, _folder.GetLogPath(name), _clock, PeerRandom.Create(), message => Send(name, message), _reporter))).Value;
     }
 
-    private void Send(string election, RaftMessage message) => _connections.Send(message.To, new PeerMessage.Said(election, message).ToBytes());
+    private void Send(string election, RaftMessage message) => _connections.Send(message.To, new PeerMessage.Raft(election, message).ToBytes());
 
-    private MemberTable MembersOf(string election) => _members.GetOrAdd(election, name => new MemberTable(name, _clock));
+    private MemberTable GetMembers(string election) => _members.GetOrAdd(election, name => new MemberTable(name, _clock));
 }

@@ -15,13 +15,13 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// The concurrency limit for requests that are not urgent. Without it, thousands of elections that start together
     /// would make each other time out, and their retries would sustain the overload.
     /// </summary>
-    private const int MostUnderWay = 256;
+    private const int MaxConcurrentRequests = 256;
 
-    private static readonly TimeSpan LongestQueued = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxQueueTime = TimeSpan.FromSeconds(30);
 
-    private readonly SemaphoreSlim _room = new(MostUnderWay);
-    private readonly ServerDiagnosis _diagnosis = ServerDiagnosis.Of(connection, clock);
-    private readonly SentinelPrimary? _sentinel = SentinelPrimary.Of(connection, clock);
+    private readonly SemaphoreSlim _throttle = new(MaxConcurrentRequests);
+    private readonly ServerDiagnosis _diagnosis = ServerDiagnosis.For(connection, clock);
+    private readonly SentinelPrimary? _sentinel = SentinelPrimary.For(connection, clock);
 
     /// <summary>The client adds this prefix to its subscriptions, but not to the channels in a script.</summary>
     private readonly string _clientChannelPrefix = (string?)connection.CopyOptions().ChannelPrefix ?? "";
@@ -32,9 +32,9 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     public ServerClock ServerClock { get; } = new(clock);
 
-    public GarnetCheck Garnet { get; } = GarnetCheck.Of(connection, clock);
+    public GarnetCheck Garnet { get; } = GarnetCheck.For(connection, clock);
 
-    public DeadConnectionTimeout? DeadConnectionTimeout { get; } = DeadConnectionTimeout.Of(connection);
+    public DeadConnectionTimeout? DeadConnectionTimeout { get; } = DeadConnectionTimeout.For(connection);
 
     /// <summary>The prefix of all keys and channels.</summary>
     public string KeyPrefix { get; set; } = "";
@@ -43,12 +43,12 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     /// <summary>The full name of the channel that a leader subscribes to on its dedicated connection.</summary>
     public string LeaderChannel(Term term) =>
-        _clientChannelPrefix + RedisKeys.Leads(ChannelPrefix(term.Election), term.Token);
+        _clientChannelPrefix + RedisKeys.LeaderChannel(ChannelPrefix(term.Election), term.Token);
 
     /// <summary>The server that holds an election's lease, and the client's options. Blocks on a request.</summary>
-    public (EndPoint Server, ConfigurationOptions Settings) ServerOf(string election)
+    public (EndPoint Server, ConfigurationOptions Options) ServerOf(string election)
     {
-        var key = RedisKeys.Seat(election)[0].Prepend(KeyPrefix);
+        var key = RedisKeys.LeaseScriptKeys(election)[0].Prepend(KeyPrefix);
         var server = _sentinel?.Last ?? connection.GetDatabase().IdentifyEndpoint(key) ?? throw new TimeoutException();
         return (server, connection.CopyOptions());
     }
@@ -56,59 +56,59 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// <summary>Runs a script that is built on <c>Lease.lua</c>.</summary>
     /// <param name="script">The script.</param>
     /// <param name="election">The name of the election.</param>
-    /// <param name="me">The candidate that the script acts for, or an empty string.</param>
+    /// <param name="candidate">The candidate that the script acts for, or an empty string.</param>
     /// <param name="values">The remaining arguments of the script.</param>
-    /// <param name="bound">How long to wait for the response.</param>
+    /// <param name="timeout">How long to wait for the response.</param>
     /// <param name="cancellationToken">Cancels the wait, not the request.</param>
-    /// <param name="late">Receives a response that arrives after the wait has ended.</param>
-    public ValueTask<RedisResult> SeatAsync(
-        RedisScript script, string election, string me, RedisValue[] values, TimeSpan bound, CancellationToken cancellationToken, Action<RedisResult>? late = null) =>
-        AskAsync(db => db.EvaluateAsync(script, RedisKeys.Seat(election), [Prefixes(election, db.Database), me, .. values]), bound, cancellationToken, script.CanWait, late);
+    /// <param name="onLateResponse">Receives a response that arrives after the wait has ended.</param>
+    public ValueTask<RedisResult> RunLeaseScriptAsync(
+        RedisScript script, string election, string candidate, RedisValue[] values, TimeSpan timeout, CancellationToken cancellationToken, Action<RedisResult>? onLateResponse = null) =>
+        ExecuteAsync(db => db.EvaluateAsync(script, RedisKeys.LeaseScriptKeys(election), [Prefixes(election, db.Database), candidate, .. values]), timeout, cancellationToken, script.IsThrottled, onLateResponse);
 
-    public ValueTask<T> AskAsync<T>(Func<RedisTarget, Task<T>> request, CancellationToken cancellationToken) =>
-        AskAsync(request, RequestBound.Longest, cancellationToken);
+    public ValueTask<T> ExecuteAsync<T>(Func<RedisTarget, Task<T>> request, CancellationToken cancellationToken) =>
+        ExecuteAsync(request, RequestTimeout.Max, cancellationToken);
 
     /// <summary>
     /// Subscribes to a channel. Completes when the subscription is active, or when the client has registered it for its
     /// next connection.
     /// </summary>
     public async ValueTask SubscribeAsync(
-        RedisChannel channel, Action<RedisChannel, RedisValue> heard, TimeSpan bound, CancellationToken cancellationToken) =>
+        RedisChannel channel, Action<RedisChannel, RedisValue> handler, TimeSpan timeout, CancellationToken cancellationToken) =>
         await RunAsync(
             ConnectionType.Subscription,
             async () =>
             {
-                await connection.GetSubscriber().SubscribeAsync(channel, heard);
+                await connection.GetSubscriber().SubscribeAsync(channel, handler);
                 if (IsCluster)
-                    await connection.GetSubscriber().SubscribeAsync(RedisKeys.Routed(KeyPrefix, channel), heard);
+                    await connection.GetSubscriber().SubscribeAsync(RedisKeys.RoutedChannel(KeyPrefix, channel), handler);
                 return true;
             },
-            bound,
-            canWait: true,
-            late: null,
+            timeout,
+            isThrottled: true,
+            onLateResponse: null,
             cancellationToken);
 
     /// <summary>Unsubscribes in the background.</summary>
-    public void Unsubscribe(RedisChannel channel, Action<RedisChannel, RedisValue> heard)
+    public void Unsubscribe(RedisChannel channel, Action<RedisChannel, RedisValue> handler)
     {
-        _ = LateAsync(UnsubscribeAsync(), null);
+        _ = ObserveLateResponseAsync(UnsubscribeAsync(), null);
 
         async Task<bool> UnsubscribeAsync()
         {
-            await connection.GetSubscriber().UnsubscribeAsync(channel, heard);
+            await connection.GetSubscriber().UnsubscribeAsync(channel, handler);
             if (IsCluster)
-                await connection.GetSubscriber().UnsubscribeAsync(RedisKeys.Routed(KeyPrefix, channel), heard);
+                await connection.GetSubscriber().UnsubscribeAsync(RedisKeys.RoutedChannel(KeyPrefix, channel), handler);
             return true;
         }
     }
 
-    public StoreUnavailableException Broken() => RedisErrors.Unavailable(connection, "closed the connection; retrying");
+    public StoreUnavailableException ConnectionLostError() => RedisErrors.Unavailable(connection, "closed the connection; retrying");
 
-    public StoreUnavailableException Unconfirmed(string found, Exception? exception = null) =>
-        RedisErrors.Unavailable(connection, found, exception);
+    public StoreUnavailableException UnconfirmedError(string problem, Exception? exception = null) =>
+        RedisErrors.Unavailable(connection, problem, exception);
 
     /// <summary>Explains why a leader has no dedicated connection.</summary>
-    public string LeaderConnectionError(string found) => RedisErrors.OfLeaderConnection(connection, found);
+    public string LeaderConnectionError(string error) => RedisErrors.DescribeLeaderConnectionError(connection, error);
 
     /// <summary>Whether the server is part of a cluster. The result is cached once a server has been reached.</summary>
     private bool IsCluster
@@ -117,9 +117,9 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         {
             if (_isCluster is { } known)
                 return known;
-            var reached = Array.Find(connection.GetServers(), s => s.IsConnected);
-            if (reached is not null)
-                _isCluster = reached.ServerType == ServerType.Cluster;
+            var connected = Array.Find(connection.GetServers(), s => s.IsConnected);
+            if (connected is not null)
+                _isCluster = connected.ServerType == ServerType.Cluster;
             return _isCluster == true;
         }
     }
@@ -131,13 +131,13 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         return $"{RedisKeys.ChannelPrefix(KeyPrefix, election, database)}|{routed}|{_clientChannelPrefix}";
     }
 
-    public ValueTask<T> AskAsync<T>(
+    public ValueTask<T> ExecuteAsync<T>(
         Func<RedisTarget, Task<T>> request,
-        TimeSpan bound,
+        TimeSpan timeout,
         CancellationToken cancellationToken,
-        bool canWait = false,
-        Action<T>? late = null) =>
-        RunAsync(ConnectionType.Interactive, () => SendAsync(request), bound, canWait, late, cancellationToken);
+        bool isThrottled = false,
+        Action<T>? onLateResponse = null) =>
+        RunAsync(ConnectionType.Interactive, () => SendAsync(request), timeout, isThrottled, onLateResponse, cancellationToken);
 
     private Task<T> SendAsync<T>(Func<RedisTarget, Task<T>> request) =>
         _sentinel?.RunAsync(request, KeyPrefix) ?? request(new RedisTarget(connection.GetDatabase(), KeyPrefix));
@@ -145,25 +145,25 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     private async ValueTask<T> RunAsync<T>(
         ConnectionType type,
         Func<Task<T>> request,
-        TimeSpan bound,
-        bool canWait,
-        Action<T>? late,
+        TimeSpan timeout,
+        bool isThrottled,
+        Action<T>? onLateResponse,
         CancellationToken cancellationToken)
     {
-        if (canWait && !await _room.WaitAsync(LongestQueued, cancellationToken))
-            throw RedisErrors.OfRequest(connection, _diagnosis, new TimeoutException(), LongestQueued);
-        Task<T>? unanswered = null;
+        if (isThrottled && !await _throttle.WaitAsync(MaxQueueTime, cancellationToken))
+            throw RedisErrors.ForRequest(connection, _diagnosis, new TimeoutException(), MaxQueueTime);
+        Task<T>? pending = null;
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
-            unanswered = request();
+            pending = request();
             // Yield even if the response has already arrived, because the calling thread may be dispatching the
             // client's messages.
-            var answer = await unanswered.WaitAsync(bound, clock, cancellationToken)
+            var response = await pending.WaitAsync(timeout, clock, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            unanswered = null;
+            pending = null;
             DeadConnectionTimeout?.Restore(type);
-            return answer;
+            return response;
         }
         catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
@@ -171,18 +171,18 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
                 DeadConnectionTimeout?.Lower(type);
             else
                 DeadConnectionTimeout?.Restore(type);
-            throw RedisErrors.OfRequest(connection, _diagnosis, exception, bound);
+            throw RedisErrors.ForRequest(connection, _diagnosis, exception, timeout);
         }
         finally
         {
-            if (canWait)
-                _room.Release();
-            if (unanswered is not null)
+            if (isThrottled)
+                _throttle.Release();
+            if (pending is not null)
             {
-                _ = LateAsync(unanswered, answer =>
+                _ = ObserveLateResponseAsync(pending, response =>
                 {
                     DeadConnectionTimeout?.Restore(type);
-                    late?.Invoke(answer);
+                    onLateResponse?.Invoke(response);
                 });
                 // The continuation must not run on the thread that canceled the wait, which may be dispatching the
                 // client's messages.
@@ -191,12 +191,12 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         }
     }
 
-    private static async Task LateAsync<T>(Task<T> answer, Action<T>? late)
+    private static async Task ObserveLateResponseAsync<T>(Task<T> response, Action<T>? onLateResponse)
     {
         try
         {
-            var result = await answer;
-            late?.Invoke(result);
+            var result = await response;
+            onLateResponse?.Invoke(result);
         }
         catch (Exception exception) when (RedisErrors.IsClientError(exception)
             || exception is OperationCanceledException or StoreUnavailableException)

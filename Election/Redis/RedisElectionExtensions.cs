@@ -52,11 +52,11 @@ public static class RedisElectionExtensions
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentNullException.ThrowIfNull(keyPrefix);
-        KeyPrefixes.Checked(keyPrefix);
+        KeyPrefixes.Validate(keyPrefix);
         ArgumentOutOfRangeException.ThrowIfNegative(confirmByReplicas);
-        var own = (typeof(RedisStore), name);
+        var serviceKey = (typeof(RedisStore), name);
         if (name is not null)
-            election.Services.TryAddKeyedSingleton(own, (services, _) => NamedClient.Of(services, name));
+            election.Services.TryAddKeyedSingleton(serviceKey, (services, _) => NamedClient.FromConfiguration(services, name));
         return election.UseStore(services =>
         {
             var isService = services.GetRequiredService<IServiceProviderIsKeyedService>();
@@ -70,10 +70,10 @@ public static class RedisElectionExtensions
             {
                 connect = isService.IsKeyedService(typeof(IConnectionMultiplexer), name)
                     ? () => services.GetRequiredKeyedService<IConnectionMultiplexer>(name)
-                    : services.GetRequiredKeyedService<NamedClient>(own).Connect;
+                    : services.GetRequiredKeyedService<NamedClient>(serviceKey).Connect;
             }
 
-            return new LateRedisStore(connect, client => new RedisStore(client, BootClock.Instance, confirmByReplicas) { KeyPrefix = keyPrefix }, confirmByReplicas);
+            return new LazyRedisStore(connect, client => new RedisStore(client, BootClock.Instance, confirmByReplicas) { KeyPrefix = keyPrefix }, confirmByReplicas);
         });
     }
 }

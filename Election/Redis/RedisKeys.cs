@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Redis;
 internal static class RedisKeys
 {
     /// <summary>The KEYS of the scripts that are built on <c>Lease.lua</c>.</summary>
-    public static RedisKey[] Seat(string election)
+    public static RedisKey[] LeaseScriptKeys(string election)
     {
         // The client concatenates prefix and suffix while it writes the request, so the full names are never allocated.
         RedisKey start = (byte[]?)Key(election, "");
@@ -46,23 +46,23 @@ internal static class RedisKeys
     public static string RoutedPrefix(string keyPrefix, string election, int database) => $"{keyPrefix}election:{database}:{{{election}}}:";
 
     /// <summary>Converts a plain channel to its routed counterpart in a cluster.</summary>
-    public static RedisChannel Routed(string keyPrefix, RedisChannel channel)
+    public static RedisChannel RoutedChannel(string keyPrefix, RedisChannel channel)
     {
         var parts = ((string)channel!)[keyPrefix.Length..].Split(':', 4);
         return RedisChannel.Literal($"{keyPrefix}{parts[0]}:{parts[1]}:{{{parts[2]}}}:{parts[3]}").WithKeyRouting();
     }
 
-    public static RedisChannel News(string prefix) => new(prefix + "news", RedisChannel.PatternMode.Literal);
+    public static RedisChannel StateChannel(string prefix) => new(prefix + "news", RedisChannel.PatternMode.Literal);
 
     /// <summary>The channel that notifies one waiting candidate that the lease is reserved for it.</summary>
-    public static RedisChannel Turn(string prefix, CandidateId id) =>
+    public static RedisChannel ReservationChannel(string prefix, CandidateId id) =>
         new(prefix + "turn:" + id, RedisChannel.PatternMode.Literal);
 
     /// <summary>
     /// A channel on which nothing is published. The leader's subscription to it shows that the leader's connection is
     /// open.
     /// </summary>
-    public static string Leads(string prefix, long token) => string.Create(CultureInfo.InvariantCulture, $"{prefix}leads:{token}");
+    public static string LeaderChannel(string prefix, long token) => string.Create(CultureInfo.InvariantCulture, $"{prefix}leads:{token}");
 
     private static RedisKey Key(string election, string name) => $"election:{{{election}}}:{name}";
 }

@@ -10,7 +10,7 @@ internal sealed class RedisLedger(RedisCalls calls)
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken)
     {
-        var entries = await calls.AskAsync(db => db.HashGetAllAsync(RedisKeys.Ledger(election)), cancellationToken);
+        var entries = await calls.ExecuteAsync(db => db.HashGetAllAsync(RedisKeys.Ledger(election)), cancellationToken);
         return entries
             .Select(e => KeyValuePair.Create((string)e.Name!, (string)e.Value!))
             .Where(e => e.Key.StartsWith(prefix, StringComparison.Ordinal))
@@ -29,7 +29,7 @@ internal sealed class RedisLedger(RedisCalls calls)
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
         string election, string log, CancellationToken cancellationToken)
     {
-        var entries = await calls.AskAsync(db => db.ListRangeAsync(RedisKeys.Log(election, log)), cancellationToken);
+        var entries = await calls.ExecuteAsync(db => db.ListRangeAsync(RedisKeys.Log(election, log)), cancellationToken);
         return [.. entries.Select(e => (string)e!)];
     }
 
@@ -38,8 +38,8 @@ internal sealed class RedisLedger(RedisCalls calls)
     {
         RedisKey[] keys = [RedisKeys.Fence(term.Election), target];
         RedisValue[] arguments = [term.Token, term.Candidate.ToString(), .. values];
-        var answer = await calls.AskAsync(db => db.EvaluateAsync(script, keys, arguments), cancellationToken);
-        if ((int)answer == 0)
+        var result = await calls.ExecuteAsync(db => db.EvaluateAsync(script, keys, arguments), cancellationToken);
+        if ((int)result == 0)
             throw new StaleTermException(term);
     }
 }

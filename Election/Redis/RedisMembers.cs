@@ -10,62 +10,62 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal sealed class RedisMembers(RedisCalls calls)
 {
-    private static readonly long LatestTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+    private static readonly long MaxUnixMilliseconds = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     private readonly ConcurrentDictionary<string, Roster> _rosters = new();
 
     /// <param name="self">The member that sends the heartbeat.</param>
-    /// <param name="stands">Whether the member is waiting for the lease.</param>
+    /// <param name="isWaiting">Whether the member is waiting for the lease.</param>
     /// <param name="cancellationToken">Cancels the wait for the response.</param>
-    public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, bool stands, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, bool isWaiting, CancellationToken cancellationToken)
     {
         var roster = RosterOf(self.Election);
-        var all = roster.WantsAll();
+        var requestAll = roster.TryStartRefresh();
         RedisValue[] values =
         [
-            self.Priority, (int)self.Role, self.Term, self.Address ?? string.Empty, stands ? 1 : 0,
-            Roster.Head, all ? 1 : 0, self.Role == Role.Observer ? 1 : 0,
+            self.Priority, (int)self.Role, self.Term, self.Address ?? string.Empty, isWaiting ? 1 : 0,
+            Roster.HeadSize, requestAll ? 1 : 0, self.Role == Role.Observer ? 1 : 0,
         ];
         try
         {
-            var answer = (RedisResult[])(await calls.SeatAsync(
-                RedisScript.Heartbeat, self.Election, self.Id.ToString(), values, RequestBound.Longest, cancellationToken))!;
-            var rows = ((string[])answer[2]!).Chunk(2).Select(pair => Parse(self.Election, pair[0], pair[1], self.Id)).ToArray();
-            return (int)answer[1] == 1
-                ? roster.Hear(rows, (int)answer[0])
-                : roster.HearFirst(rows, (int)answer[0], (int)answer[3], areAll: (int)answer[4] == 1);
+            var result = (RedisResult[])(await calls.RunLeaseScriptAsync(
+                RedisScript.Heartbeat, self.Election, self.Id.ToString(), values, RequestTimeout.Max, cancellationToken))!;
+            var rows = ((string[])result[2]!).Chunk(2).Select(pair => Parse(self.Election, pair[0], pair[1], self.Id)).ToArray();
+            return (int)result[1] == 1
+                ? roster.ReplaceAll(rows, (int)result[0])
+                : roster.MergeHead(rows, (int)result[0], (int)result[3], includesAllRanked: (int)result[4] == 1);
         }
         finally
         {
-            if (all)
-                roster.WasAsked();
+            if (requestAll)
+                roster.EndRefresh();
             // Free the roster if every response lists all members, because a process can have thousands of small
             // elections.
-            if (roster.IsNeedless)
+            if (roster.IsRedundant)
                 _rosters.TryRemove(KeyValuePair.Create(self.Election, roster));
         }
     }
 
     public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
-        var entries = await calls.AskAsync(db => db.HashGetAllAsync(RedisKeys.Members(election)), cancellationToken);
+        var entries = await calls.ExecuteAsync(db => db.HashGetAllAsync(RedisKeys.Members(election)), cancellationToken);
         return entries.Select(e => Parse(election, e.Name!, e.Value!)).Ranked();
     }
 
     public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
         if (_rosters.TryGetValue(election, out var roster))
-            roster.Left(id);
-        await calls.SeatAsync(RedisScript.Leave, election, id.ToString(), [], RequestBound.Longest, cancellationToken);
+            roster.Remove(id);
+        await calls.RunLeaseScriptAsync(RedisScript.Leave, election, id.ToString(), [], RequestTimeout.Max, cancellationToken);
     }
 
     public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         RedisValue[] values = [nodeTimeout.TotalMilliseconds];
-        var removed = (int)await calls.SeatAsync(
-            RedisScript.RemoveStale, election, string.Empty, values, RequestBound.Longest, cancellationToken);
+        var removed = (int)await calls.RunLeaseScriptAsync(
+            RedisScript.RemoveStale, election, string.Empty, values, RequestTimeout.Max, cancellationToken);
         if (removed > 0 && _rosters.TryGetValue(election, out var roster))
-            roster.IsOld();
+            roster.Invalidate();
         return removed;
     }
 
@@ -77,22 +77,22 @@ internal sealed class RedisMembers(RedisCalls calls)
         return new Member(
             election,
             IdOf(name, self),
-            (Role)Whole(2),
-            (int)Whole(3),
+            (Role)ParseField(2),
+            (int)ParseField(3),
             fields.Length < 6 || fields[5].Length == 0 ? null : fields[5],
-            Whole(4),
+            ParseField(4),
             Time(0),
             Time(1));
 
         // Other clients can write to the store, and one invalid date must not hide all members.
-        DateTimeOffset Time(int field) => DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(Whole(field), 0, LatestTime));
+        DateTimeOffset Time(int field) => DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(ParseField(field), 0, MaxUnixMilliseconds));
 
-        long Whole(int field) =>
+        long ParseField(int field) =>
             field < fields.Length && long.TryParse(fields[field], CultureInfo.InvariantCulture, out var number) ? number : 0;
     }
 
     /// <summary>
     /// Parses a candidate ID, reusing the caller's own instance to avoid retaining copies of its strings.
     /// </summary>
-    private static CandidateId IdOf(string name, CandidateId self) => SeatState.Candidate(name) is var id && id == self ? self : id;
+    private static CandidateId IdOf(string name, CandidateId self) => LeaseState.ParseCandidateId(name) is var id && id == self ? self : id;
 }

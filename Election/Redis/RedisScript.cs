@@ -27,13 +27,13 @@ internal sealed class RedisScript
 
     public static RedisScript Withdraw { get; } = new("Lease", "Handover", "Withdraw");
 
-    public static RedisScript Look { get; } = new("Lease", "ReadState") { CanWait = true };
+    public static RedisScript ReadState { get; } = new("Lease", "ReadState") { IsThrottled = true };
 
-    public static RedisScript Heartbeat { get; } = new("Lease", "Heartbeat") { CanWait = true };
+    public static RedisScript Heartbeat { get; } = new("Lease", "Heartbeat") { IsThrottled = true };
 
     public static RedisScript Leave { get; } = new("Lease", "Handover", "Leave");
 
-    public static RedisScript RemoveStale { get; } = new("Lease", "RemoveStale") { CanWait = true };
+    public static RedisScript RemoveStale { get; } = new("Lease", "RemoveStale") { IsThrottled = true };
 
     public static RedisScript Write { get; } = new("Fence", "Write");
 
@@ -46,7 +46,7 @@ internal sealed class RedisScript
     /// <summary>
     /// Whether the script may be queued behind other requests, because no term depends on its latency.
     /// </summary>
-    public bool CanWait { get; private init; }
+    public bool IsThrottled { get; private init; }
 
     public string Text { get; }
 

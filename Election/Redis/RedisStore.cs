@@ -34,8 +34,8 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     private readonly RedisLedger _ledger;
     private readonly Observations _observations;
     private readonly ReplicaConfirmation? _confirmation;
-    private readonly HeldTerms<HeldSeat> _held = new();
-    private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisPlaceInLine> _places = new();
+    private readonly HeldTerms<HeldLease> _held = new();
+    private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisQueueEntry> _queueEntries = new();
 
     /// <summary>
     /// Creates a store in the default database of an existing client. The store does not dispose the client.
@@ -67,10 +67,10 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         _calls = new RedisCalls(connection, clock);
         _members = new RedisMembers(_calls);
         _ledger = new RedisLedger(_calls);
-        _observations = new Observations(Kind, seat => new RedisSeatWatch(_calls, seat));
+        _observations = new Observations(Kind, lease => new RedisLeaseWatch(_calls, lease));
         ConfirmByReplicas = confirmByReplicas;
         if (confirmByReplicas > 0)
-            _confirmation = ReplicaConfirmation.Of(connection, _calls, clock, confirmByReplicas);
+            _confirmation = ReplicaConfirmation.For(connection, _calls, clock, confirmByReplicas);
         _connection = new ConnectionWatch(connection, Listeners);
     }
 
@@ -87,7 +87,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     public string KeyPrefix
     {
         get => _calls.KeyPrefix;
-        init => _calls.KeyPrefix = KeyPrefixes.Checked(value);
+        init => _calls.KeyPrefix = KeyPrefixes.Validate(value);
     }
 
     /// <inheritdoc/>
@@ -97,10 +97,10 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         field ??= new() { Clock = _clock, DisconnectFailover = DisconnectFailover.OptIn };
 
     /// <inheritdoc/>
-    public string Promise => PromiseOf(ConfirmByReplicas);
+    public string Promise => GetGuarantee(ConfirmByReplicas);
 
     /// <summary>Describes the guarantee of a store with the given number of confirming replicas.</summary>
-    internal static string PromiseOf(int confirmByReplicas) => confirmByReplicas == 0
+    internal static string GetGuarantee(int confirmByReplicas) => confirmByReplicas == 0
         ? "one leader at a time unless the server loses data or a lagging replica is promoted; "
             + "stale writes are always rejected"
         : $"one leader at a time unless the server loses data, even if one of its {confirmByReplicas} replicas is promoted; "
@@ -112,20 +112,20 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         _calls.DeadConnectionTimeout?.Register(candidacy.LeaseDuration);
-        var place = new RedisPlaceInLine(_calls, _clock, _confirmation, candidacy);
-        var entry = KeyValuePair.Create((candidacy.Election, candidacy.Id), place);
-        _places[entry.Key] = place;
+        var queueEntry = new RedisQueueEntry(_calls, _clock, _confirmation, candidacy);
+        var entry = KeyValuePair.Create((candidacy.Election, candidacy.Id), queueEntry);
+        _queueEntries[entry.Key] = queueEntry;
         try
         {
-            var grant = await LeaseWaiter.AcquireAsync(place, _clock, cancellationToken);
-            var connection = candidacy.ReplacesDisconnected ? new LeaderConnection(_calls, grant.Term, candidacy) : null;
-            _held.Add(grant.Term, new HeldSeat(candidacy, connection))?.Connection?.Dispose();
-            connection?.Begin();
+            var grant = await LeaseWaiter.AcquireAsync(queueEntry, _clock, cancellationToken);
+            var connection = candidacy.FailoverOnDisconnect ? new LeaderConnection(_calls, grant.Term, candidacy) : null;
+            _held.Add(grant.Term, new HeldLease(candidacy, connection))?.Connection?.Dispose();
+            connection?.Start();
             return grant;
         }
         finally
         {
-            _places.TryRemove(entry);
+            _queueEntries.TryRemove(entry);
         }
     }
 
@@ -133,7 +133,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        var connection = _held.Of(term)?.Connection;
+        var connection = _held.Find(term)?.Connection;
         if (connection is { HasClosed: true })
         {
             // A successor may already be the leader.
@@ -141,17 +141,17 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
             return RenewAnswer.Lost;
         }
 
-        var bound = RequestBound.Of(leaseDuration);
-        var history = _confirmation is null ? null : await _confirmation.HistoryAsync(bound, cancellationToken);
-        RedisValue[] values = [term.Token, SeatState.Milliseconds(leaseDuration)];
+        var timeout = RequestTimeout.ForLease(leaseDuration);
+        var replicationId = _confirmation is null ? null : await _confirmation.GetReplicationIdAsync(timeout, cancellationToken);
+        RedisValue[] values = [term.Token, LeaseState.ToMilliseconds(leaseDuration)];
         // Each term has a separate request, so that its trust window starts when that request is sent. The client
         // batches requests that are due at the same time.
-        var answer = await _calls.SeatAsync(
-            connection is null ? RedisScript.Renew : RedisScript.RenewConnected, term.Election, term.Candidate.ToString(), values, bound, cancellationToken);
-        if ((int)answer == 1)
+        var result = await _calls.RunLeaseScriptAsync(
+            connection is null ? RedisScript.Renew : RedisScript.RenewConnected, term.Election, term.Candidate.ToString(), values, timeout, cancellationToken);
+        if ((int)result == 1)
         {
-            if (history is not null)
-                await _confirmation!.ConfirmAsync(history, bound, cancellationToken);
+            if (replicationId is not null)
+                await _confirmation!.ConfirmAsync(replicationId, timeout, cancellationToken);
             return RenewAnswer.Renewed;
         }
 
@@ -164,8 +164,8 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         Forget(term);
-        await _calls.SeatAsync(
-            RedisScript.Release, term.Election, term.Candidate.ToString(), [term.Token], RequestBound.Longest, cancellationToken);
+        await _calls.RunLeaseScriptAsync(
+            RedisScript.Release, term.Election, term.Candidate.ToString(), [term.Token], RequestTimeout.Max, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -177,7 +177,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
-        return _members.HeartbeatAsync(self, _places.ContainsKey((self.Election, self.Id)), cancellationToken);
+        return _members.HeartbeatAsync(self, _queueEntries.ContainsKey((self.Election, self.Id)), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -238,8 +238,8 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         _connection.Dispose();
         _calls.DeadConnectionTimeout?.Restore(ConnectionType.Interactive);
         _calls.DeadConnectionTimeout?.Restore(ConnectionType.Subscription);
-        foreach (var seat in _held.All)
-            seat.Connection?.End();
+        foreach (var lease in _held.All)
+            lease.Connection?.Abort();
         return ValueTask.CompletedTask;
     }
 
@@ -247,12 +247,12 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
 
     private IEnumerable<IConnectionListener> Listeners()
     {
-        foreach (var seat in _held.All)
-            yield return seat;
+        foreach (var lease in _held.All)
+            yield return lease;
         if (_confirmation is not null)
             yield return _confirmation;
-        foreach (var place in _places.Values)
-            yield return place;
+        foreach (var queueEntry in _queueEntries.Values)
+            yield return queueEntry;
         foreach (var watch in _observations.Watches.OfType<IConnectionListener>())
             yield return watch;
     }

@@ -20,7 +20,7 @@ internal static class SharedSettings
 
     public static readonly Setting ClusterKey = new(null, "ELECTION_CLUSTER_KEY", "",
         "quorum: the secret that all peers share, at least 16 characters")
-    { Secret = true };
+    { IsSecret = true };
 
     public static readonly Setting Kubeconfig = new("--kubeconfig", "KUBECONFIG", "the pod's service account, otherwise ~/.kube/config",
         "kubernetes: the kubeconfig file with the cluster address and credentials");
@@ -39,17 +39,17 @@ internal static class SharedSettings
 
     public static readonly Setting Database = new(null, "DATABASE_URL", "",
         "the PostgreSQL database, as a URI, libpq keywords (host=… user=…) or an Npgsql connection string")
-    { Secret = true };
+    { IsSecret = true };
 
     public static readonly Setting Postgres = new(null, "ConnectionStrings__postgres", "",
         "the PostgreSQL connection string, as injected by Aspire; overrides DATABASE_URL")
-    { Secret = true };
+    { IsSecret = true };
 
     public static readonly Setting Redis = new(null, "ConnectionStrings__redis", "",
         "the Redis connection string, as injected by Aspire")
-    { Secret = true };
+    { IsSecret = true };
 
     public static readonly Setting Etcd = new(null, "ConnectionStrings__etcd", "",
         "the etcd connection string, as injected by Aspire: comma-separated http://host:2379 URLs, optionally followed by ;Username=…;Password=…")
-    { Secret = true };
+    { IsSecret = true };
 }

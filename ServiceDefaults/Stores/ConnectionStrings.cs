@@ -9,7 +9,7 @@ namespace AspireElection.ServiceDefaults.Stores;
 /// <c>ToString</c> would print them.
 /// </summary>
 internal sealed class ConnectionStrings(
-    string? redis, string? postgres, EtcdOptions? etcd, GivenValue? redisFrom, GivenValue? postgresFrom, GivenValue? etcdFrom)
+    string? redis, string? postgres, EtcdOptions? etcd, SettingValue? redisSetting, SettingValue? postgresSetting, SettingValue? etcdSetting)
 {
     public string? Redis => redis;
 
@@ -17,13 +17,13 @@ internal sealed class ConnectionStrings(
 
     public EtcdOptions? Etcd => etcd;
 
-    public GivenValue? RedisFrom => redisFrom;
+    public SettingValue? RedisSetting => redisSetting;
 
-    public GivenValue? PostgresFrom => postgresFrom;
+    public SettingValue? PostgresSetting => postgresSetting;
 
-    public GivenValue? EtcdFrom => etcdFrom;
+    public SettingValue? EtcdSetting => etcdSetting;
 
-    public static ConnectionStrings Read(GivenValues given, List<string> problems)
+    public static ConnectionStrings Read(SettingValues given, List<string> problems)
     {
         var redis = given[SharedSettings.Redis];
         var postgres = given[SharedSettings.Postgres] ?? given[SharedSettings.Database];
@@ -37,13 +37,13 @@ internal sealed class ConnectionStrings(
             etcd);
     }
 
-    private static readonly HashSet<string> s_ofEtcd = new(StringComparer.OrdinalIgnoreCase) { "Username", "Password", "CaFile", "CertificateFile", "KeyFile" };
+    private static readonly HashSet<string> s_etcdParameters = new(StringComparer.OrdinalIgnoreCase) { "Username", "Password", "CaFile", "CertificateFile", "KeyFile" };
 
-    private const string NotShown = "invalid (the value is not shown because it may contain a password)";
+    private const string InvalidAndRedacted = "invalid (the value is not shown because it may contain a password)";
 
-    private static string? ReadRedis(GivenValue given, List<string> problems)
+    private static string? ReadRedis(SettingValue given, List<string> problems)
     {
-        var text = RedisUrl.Is(given.Text) ? RedisUrl.Parse(given.Text) : given.Text;
+        var text = RedisUrl.IsUrl(given.Text) ? RedisUrl.Parse(given.Text) : given.Text;
         try
         {
             if (text is not null && ConfigurationOptions.Parse(text).EndPoints.Count > 0)
@@ -54,9 +54,9 @@ internal sealed class ConnectionStrings(
                     : text + ",abortConnect=false";
             }
         }
-        catch (ArgumentException wrong) when (CanBeShown(wrong.ParamName, text!.Split(',')))
+        catch (ArgumentException exception) when (IsSafeToPrint(exception.ParamName, text!.Split(',')))
         {
-            problems.Add($"{given.Source} contains the unknown Redis parameter {wrong.ParamName}; remove it");
+            problems.Add($"{given.Source} contains the unknown Redis parameter {exception.ParamName}; remove it");
             return null;
         }
         catch (Exception exception) when (exception is ArgumentException or FormatException or OverflowException)
@@ -64,37 +64,37 @@ internal sealed class ConnectionStrings(
             // The client's error message may contain the password, so the generic message below is used instead.
         }
 
-        problems.Add($"{given.Source} is {NotShown}; allowed: host:6379,password=…,ssl=false or redis://user:password@host:6379/0");
+        problems.Add($"{given.Source} is {InvalidAndRedacted}; allowed: host:6379,password=…,ssl=false or redis://user:password@host:6379/0");
         return null;
     }
 
-    private static string? UnknownToEtcd(string text)
+    private static string? FindUnknownEtcdParameter(string text)
     {
         var parts = text.Split(';');
         return parts.Skip(1).Select(part => part.Split('=')[0].Trim())
-            .FirstOrDefault(name => !s_ofEtcd.Contains(name) && CanBeShown(name, parts));
+            .FirstOrDefault(name => !s_etcdParameters.Contains(name) && IsSafeToPrint(name, parts));
     }
 
     /// <summary>
     /// Returns whether the text is safe to print: it must be a parameter name, and not the tail of a password that
     /// contains the separator.
     /// </summary>
-    private static bool CanBeShown(string? name, string[] parts) =>
+    private static bool IsSafeToPrint(string? name, string[] parts) =>
         name is not null && name.All(char.IsAsciiLetter)
-        && Array.FindIndex(parts, part => part.TrimStart().StartsWith($"{name}=", StringComparison.OrdinalIgnoreCase)) is > 0 and var place
-        && !parts[place - 1].TrimStart().StartsWith("password", StringComparison.OrdinalIgnoreCase);
+        && Array.FindIndex(parts, part => part.TrimStart().StartsWith($"{name}=", StringComparison.OrdinalIgnoreCase)) is > 0 and var index
+        && !parts[index - 1].TrimStart().StartsWith("password", StringComparison.OrdinalIgnoreCase);
 
-    private static string? ReadPostgres(GivenValue given, List<string> problems)
+    private static string? ReadPostgres(SettingValue given, List<string> problems)
     {
         if (DatabaseUrl.Parse(given.Text, out var unknown) is { } settings)
             return settings;
         problems.Add(unknown is null
-            ? $"{given.Source} is {NotShown}; allowed: {DatabaseUrl.Allowed}"
+            ? $"{given.Source} is {InvalidAndRedacted}; allowed: {DatabaseUrl.Allowed}"
             : $"{given.Source} contains the unknown PostgreSQL parameter {unknown}; remove it");
         return null;
     }
 
-    private static EtcdOptions? ReadEtcd(GivenValue given, List<string> problems)
+    private static EtcdOptions? ReadEtcd(SettingValue given, List<string> problems)
     {
         try
         {
@@ -107,14 +107,14 @@ internal sealed class ConnectionStrings(
 
             return options;
         }
-        catch (FormatException) when (UnknownToEtcd(given.Text) is { } name)
+        catch (FormatException) when (FindUnknownEtcdParameter(given.Text) is { } name)
         {
             problems.Add($"{given.Source} contains the unknown etcd parameter {name}; remove it");
             return null;
         }
         catch (FormatException)
         {
-            problems.Add($"{given.Source} is {NotShown}; allowed: comma-separated http://host:2379 URLs, optionally followed by ;Username=…;Password=…");
+            problems.Add($"{given.Source} is {InvalidAndRedacted}; allowed: comma-separated http://host:2379 URLs, optionally followed by ;Username=…;Password=…");
             return null;
         }
     }

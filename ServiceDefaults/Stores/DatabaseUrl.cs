@@ -46,7 +46,7 @@ internal static partial class DatabaseUrl
     /// Parameters that are accepted and ignored. The store derives the keep-alive settings of each session from the
     /// lease duration, and it detects a connection pooler itself.
     /// </summary>
-    private static readonly HashSet<string> WithoutEffect = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly HashSet<string> IgnoredKeywords = new(StringComparer.OrdinalIgnoreCase)
     {
         "keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout", "pgbouncer", "pool_timeout", "uselibpqcompat",
     };
@@ -61,7 +61,7 @@ internal static partial class DatabaseUrl
         unknown = null;
         try
         {
-            var settings = Uri(text) ?? Keywords(text) ?? new NpgsqlConnectionStringBuilder(text);
+            var settings = ParseUri(text) ?? ParseKeywords(text) ?? new NpgsqlConnectionStringBuilder(text);
             return string.IsNullOrWhiteSpace(settings.Host) ? null : settings.ConnectionString;
         }
         catch (UnknownParameterException exception)
@@ -76,9 +76,9 @@ internal static partial class DatabaseUrl
         }
     }
 
-    private static NpgsqlConnectionStringBuilder? Uri(string text)
+    private static NpgsqlConnectionStringBuilder? ParseUri(string text)
     {
-        if (UriForm().Match(text) is not { Success: true } match)
+        if (UriPattern().Match(text) is not { Success: true } match)
             return null;
         var settings = new NpgsqlConnectionStringBuilder();
         var authority = match.Groups["authority"].Value;
@@ -99,7 +99,7 @@ internal static partial class DatabaseUrl
             var parts = pair.Split('=', 2);
             var name = Decode(parts[0]);
             // If an @ follows, the question mark was part of an unescaped password, which must not be printed.
-            if (!IsKnown(name) && parts.Length == 2 && !query.Contains('@', StringComparison.Ordinal) && Word().IsMatch(name))
+            if (!IsKnown(name) && parts.Length == 2 && !query.Contains('@', StringComparison.Ordinal) && ParameterNamePattern().IsMatch(name))
                 throw new UnknownParameterException(name);
             Set(settings, name, parts.Length == 2 ? Decode(parts[1]) : throw new FormatException());
         }
@@ -118,7 +118,7 @@ internal static partial class DatabaseUrl
             return;
         }
 
-        var match = HostForm().Match(hosts);
+        var match = HostPattern().Match(hosts);
         if (!match.Success)
             throw new FormatException();
         Set(settings, "host", Decode(match.Groups["host"].Value).Trim('[', ']'));
@@ -128,22 +128,22 @@ internal static partial class DatabaseUrl
     /// <summary>
     /// Parses libpq <c>key=value</c> pairs, which are quoted with <c>'</c> and escaped with <c>\</c>.
     /// </summary>
-    private static NpgsqlConnectionStringBuilder? Keywords(string text)
+    private static NpgsqlConnectionStringBuilder? ParseKeywords(string text)
     {
         // "Host=a;Username=b" is an Npgsql connection string, but would parse here as a single pair.
-        if (NpgsqlForm().IsMatch(QuotedForm().Replace(text, string.Empty)))
+        if (NpgsqlPattern().IsMatch(QuotedPattern().Replace(text, string.Empty)))
             return null;
         var rest = text.Trim();
         var settings = new NpgsqlConnectionStringBuilder();
         while (rest.Length > 0)
         {
-            var match = KeywordForm().Match(rest);
+            var match = KeywordPattern().Match(rest);
             // One known keyword identifies the libpq format. An unknown first keyword may be an Npgsql keyword that
             // contains a space.
             if (!match.Success || !IsKnown(match.Groups["key"].Value))
                 return settings.Count == 0 ? null : throw new FormatException();
             var value = match.Groups["quoted"].Success ? match.Groups["quoted"].Value : match.Groups["plain"].Value;
-            Set(settings, match.Groups["key"].Value, EscapeForm().Replace(value, "$1"));
+            Set(settings, match.Groups["key"].Value, EscapePattern().Replace(value, "$1"));
             rest = rest[match.Length..];
         }
 
@@ -152,7 +152,7 @@ internal static partial class DatabaseUrl
 
     private static void Set(NpgsqlConnectionStringBuilder settings, string keyword, string value)
     {
-        if (value.Length == 0 || WithoutEffect.Contains(keyword))
+        if (value.Length == 0 || IgnoredKeywords.Contains(keyword))
             return;
         if (!KeywordNames.TryGetValue(keyword, out var name))
             throw new FormatException();
@@ -164,34 +164,34 @@ internal static partial class DatabaseUrl
             : value.Replace("-", string.Empty, StringComparison.Ordinal);
     }
 
-    private static bool IsKnown(string keyword) => KeywordNames.ContainsKey(keyword) || WithoutEffect.Contains(keyword);
+    private static bool IsKnown(string keyword) => KeywordNames.ContainsKey(keyword) || IgnoredKeywords.Contains(keyword);
 
     private static string Decode(string text) =>
         BadEscape().IsMatch(text) ? throw new FormatException() : System.Uri.UnescapeDataString(text);
 
     [GeneratedRegex(@"\Apostgres(?:ql)?://(?<authority>[^/?]*)(?:/(?<database>[^?/]*))?(?:\?(?<query>.*))?\z", RegexOptions.IgnoreCase)]
-    private static partial Regex UriForm();
+    private static partial Regex UriPattern();
 
     [GeneratedRegex(@"\A(?<host>\[[0-9a-fA-F:.%]+\]|[^:\[\]]*)(?::(?<port>[0-9]{1,5}))?\z")]
-    private static partial Regex HostForm();
+    private static partial Regex HostPattern();
 
     [GeneratedRegex(@"\A(?<key>\w+)\s*=\s*(?:'(?<quoted>(?:[^'\\]|\\.)*)'|(?<plain>(?:[^\s'\\]|\\.)*))(?:\s+|\z)")]
-    private static partial Regex KeywordForm();
+    private static partial Regex KeywordPattern();
 
     [GeneratedRegex(@"'(?:[^'\\]|\\.)*'")]
-    private static partial Regex QuotedForm();
+    private static partial Regex QuotedPattern();
 
     [GeneratedRegex(@";\s*\w[\w ]*=")]
-    private static partial Regex NpgsqlForm();
+    private static partial Regex NpgsqlPattern();
 
     [GeneratedRegex(@"\\(.)")]
-    private static partial Regex EscapeForm();
+    private static partial Regex EscapePattern();
 
     [GeneratedRegex("%(?![0-9a-fA-F]{2})")]
     private static partial Regex BadEscape();
 
     [GeneratedRegex(@"\A[a-zA-Z][a-zA-Z_]{1,40}\z")]
-    private static partial Regex Word();
+    private static partial Regex ParameterNamePattern();
 
     private sealed class UnknownParameterException(string name) : FormatException
     {

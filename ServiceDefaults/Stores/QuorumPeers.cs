@@ -23,14 +23,14 @@ internal sealed record QuorumPeers(IReadOnlyList<KeyValuePair<string, Uri>> Peer
     /// Reads the quorum settings, or returns null if another store is selected. The settings are validated whenever
     /// they are present, so that errors are reported early.
     /// </summary>
-    public static QuorumPeers? Read(GivenValues given, string store, List<string> problems)
+    public static QuorumPeers? Read(SettingValues given, string store, List<string> problems)
     {
-        var before = problems.Count;
+        var problemCount = problems.Count;
         var peers = ReadPeers(given, problems);
         var initial = ReadInitial(given, peers, problems);
         var key = given[SharedSettings.ClusterKey];
-        if (key is not null && key.Text.Length < QuorumOptions.ShortestKey)
-            problems.Add($"{key.Source} has {key.Text.Length} characters; allowed: at least {QuorumOptions.ShortestKey}");
+        if (key is not null && key.Text.Length < QuorumOptions.MinKeyLength)
+            problems.Add($"{key.Source} has {key.Text.Length} characters; allowed: at least {QuorumOptions.MinKeyLength}");
         if (store != "quorum")
             return null;
         if (given[SharedSettings.Peers] is null)
@@ -38,20 +38,20 @@ internal sealed record QuorumPeers(IReadOnlyList<KeyValuePair<string, Uri>> Peer
         if (key is null)
         {
             problems.Add($"{SharedSettings.ClusterKey.Variable} is required with --store quorum; allowed: "
-                + $"a secret of at least {QuorumOptions.ShortestKey} characters, the same on every node");
+                + $"a secret of at least {QuorumOptions.MinKeyLength} characters, the same on every node");
         }
 
-        return problems.Count > before || peers is null || key is null ? null : new QuorumPeers(peers, initial, key.Text);
+        return problems.Count > problemCount || peers is null || key is null ? null : new QuorumPeers(peers, initial, key.Text);
     }
 
     /// <summary>Creates a read-only store for a process that is not a peer.</summary>
-    public IElectionStore Watch() => new WatchedQuorum(new QuorumClient(Addresses, InitialLeaders, ClusterKey, BootClock.Instance));
+    public IElectionStore CreateReadOnlyStore() => new ReadOnlyQuorumStore(new QuorumClient(Addresses, InitialLeaders, ClusterKey, BootClock.Instance));
 
-    private static List<KeyValuePair<string, Uri>>? ReadPeers(GivenValues given, List<string> problems)
+    private static List<KeyValuePair<string, Uri>>? ReadPeers(SettingValues given, List<string> problems)
     {
-        if (given[SharedSettings.Peers] is not { } told)
+        if (given[SharedSettings.Peers] is not { } value)
             return null;
-        var peers = told.Text.Split(',').Select(Peer).ToList();
+        var peers = value.Text.Split(',').Select(ParsePeer).ToList();
         // Addresses must be unique: two peers with one address would either compete for the port or be the same remote
         // process.
         if (peers.TrueForAll(p => p is not null) && peers.DistinctBy(p => p!.Value.Key).Count() == peers.Count
@@ -61,22 +61,22 @@ internal sealed record QuorumPeers(IReadOnlyList<KeyValuePair<string, Uri>> Peer
         }
 
         // A URL may contain a password, which must not be printed.
-        var text = told.Text.Contains('@', StringComparison.Ordinal) ? "contains a user name or password" : $"is '{told.Text}'";
-        problems.Add($"{told.Source} {text}; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses");
+        var text = value.Text.Contains('@', StringComparison.Ordinal) ? "contains a user name or password" : $"is '{value.Text}'";
+        problems.Add($"{value.Source} {text}; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses");
         return null;
     }
 
-    private static List<string> ReadInitial(GivenValues given, List<KeyValuePair<string, Uri>>? peers, List<string> problems)
+    private static List<string> ReadInitial(SettingValues given, List<KeyValuePair<string, Uri>>? peers, List<string> problems)
     {
-        if (given[SharedSettings.InitialLeader] is not { } told)
+        if (given[SharedSettings.InitialLeader] is not { } value)
             return [];
-        var ids = told.Text.Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal).ToList();
+        var ids = value.Text.Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal).ToList();
         if (!ids.TrueForAll(id => peers is null ? ElectionOptionsValidator.IsName(id) : peers.Exists(p => p.Key == id)))
-            problems.Add($"{told.Source} is '{told.Text}'; allowed: comma-separated IDs from {SharedSettings.Peers.Flag}");
+            problems.Add($"{value.Source} is '{value.Text}'; allowed: comma-separated IDs from {SharedSettings.Peers.Flag}");
         return ids;
     }
 
-    private static KeyValuePair<string, Uri>? Peer(string item)
+    private static KeyValuePair<string, Uri>? ParsePeer(string item)
     {
         var parts = item.Trim().Split('=', 2);
         return parts.Length == 2 && ElectionOptionsValidator.IsName(parts[0]) &&

@@ -11,29 +11,29 @@ internal static class RedisUrl
     /// Returns whether the text looks like a URL, valid or not. StackExchange.Redis would treat the whole URL as a host
     /// name and print it, including the password.
     /// </summary>
-    public static bool Is(string text) => text.Split(',')[0].Contains("://", StringComparison.Ordinal);
+    public static bool IsUrl(string text) => text.Split(',')[0].Contains("://", StringComparison.Ordinal);
 
     /// <summary>Returns the configuration string, or null if the URL is invalid.</summary>
     public static string? Parse(string text)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("redis" or "rediss") || url.Host.Length == 0 || url.Query.Length > 0)
             return null;
-        var words = new List<string> { $"{url.Host}:{(url.Port > 0 ? url.Port : 6379).ToString(CultureInfo.InvariantCulture)}" };
+        var options = new List<string> { $"{url.Host}:{(url.Port > 0 ? url.Port : 6379).ToString(CultureInfo.InvariantCulture)}" };
         var user = url.UserInfo.Split(':', 2);
         if (user[0].Length > 0)
-            words.Add($"user={Uri.UnescapeDataString(user[0])}");
+            options.Add($"user={Uri.UnescapeDataString(user[0])}");
         if (user.Length == 2)
-            words.Add($"password={Uri.UnescapeDataString(user[1])}");
+            options.Add($"password={Uri.UnescapeDataString(user[1])}");
         if (url.Scheme == "rediss")
-            words.Add("ssl=true");
+            options.Add("ssl=true");
         if (url.AbsolutePath.Trim('/') is { Length: > 0 } database)
         {
             if (!int.TryParse(database, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
                 return null;
-            words.Add($"defaultDatabase={number.ToString(CultureInfo.InvariantCulture)}");
+            options.Add($"defaultDatabase={number.ToString(CultureInfo.InvariantCulture)}");
         }
 
         // Options are separated by commas, and the format cannot escape a comma within a value.
-        return words.Exists(w => w.Contains(',', StringComparison.Ordinal)) ? null : string.Join(',', words);
+        return options.Exists(w => w.Contains(',', StringComparison.Ordinal)) ? null : string.Join(',', options);
     }
 }

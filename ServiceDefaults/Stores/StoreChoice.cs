@@ -28,10 +28,10 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
     public KubernetesOptions? Cluster => cluster;
 
     /// <summary>The store and its location for display, without credentials: <c>redis at 127.0.0.1:6379</c>.</summary>
-    public string Place => kind switch
+    public string Description => kind switch
     {
-        "redis" => $"redis at {string.Join(", ", ConfigurationOptions.Parse(addresses.Redis!).EndPoints.Select(Name))}",
-        "postgres" => Database(new NpgsqlConnectionStringBuilder(addresses.Postgres)),
+        "redis" => $"redis at {string.Join(", ", ConfigurationOptions.Parse(addresses.Redis!).EndPoints.Select(FormatEndPoint))}",
+        "postgres" => DescribeDatabase(new NpgsqlConnectionStringBuilder(addresses.Postgres)),
         "etcd" => $"etcd at {addresses.Etcd}",
         "kubernetes" => $"kubernetes at {cluster}",
         "file" => $"file in {folder}",
@@ -39,61 +39,61 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
     };
 
     /// <param name="given">The raw settings.</param>
-    /// <param name="known">The stores that this application supports.</param>
+    /// <param name="supported">The stores that this application supports.</param>
     /// <param name="problems">
     /// Receives one line for each invalid setting, in which case the result must not be used.
     /// </param>
-    public static StoreChoice Read(GivenValues given, IReadOnlyList<string> known, List<string> problems)
+    public static StoreChoice Read(SettingValues given, IReadOnlyList<string> supported, List<string> problems)
     {
         var addresses = ConnectionStrings.Read(given, problems);
-        var kind = ReadKind(given, addresses, known, problems);
+        var kind = ReadKind(given, addresses, supported, problems);
         return new StoreChoice(kind, ReadFolder(given, problems), addresses, kind == "kubernetes" ? ReadCluster(given, problems) : null);
     }
 
-    private static string ReadKind(GivenValues given, ConnectionStrings addresses, IReadOnlyList<string> known, List<string> problems)
+    private static string ReadKind(SettingValues given, ConnectionStrings addresses, IReadOnlyList<string> supported, List<string> problems)
     {
-        if (given[SharedSettings.Store] is { } told)
+        if (given[SharedSettings.Store] is { } store)
         {
-            if (!known.Contains(told.Text))
-                problems.Add($"{told.Source} is '{told.Text}'; allowed: {string.Join(", ", known)}");
-            else if (told.Text is "redis" && addresses.RedisFrom is null)
-                problems.Add($"{told.Source} is 'redis' but there is no connection string; set ConnectionStrings__redis, for example to localhost:6379");
-            else if (told.Text is "postgres" && addresses.PostgresFrom is null)
-                problems.Add($"{told.Source} is 'postgres' but there is no connection string; set DATABASE_URL or ConnectionStrings__postgres");
-            else if (told.Text is "etcd" && addresses.EtcdFrom is null)
-                problems.Add($"{told.Source} is 'etcd' but there is no connection string; set ConnectionStrings__etcd, for example to http://localhost:2379");
-            return told.Text;
+            if (!supported.Contains(store.Text))
+                problems.Add($"{store.Source} is '{store.Text}'; allowed: {string.Join(", ", supported)}");
+            else if (store.Text is "redis" && addresses.RedisSetting is null)
+                problems.Add($"{store.Source} is 'redis' but there is no connection string; set ConnectionStrings__redis, for example to localhost:6379");
+            else if (store.Text is "postgres" && addresses.PostgresSetting is null)
+                problems.Add($"{store.Source} is 'postgres' but there is no connection string; set DATABASE_URL or ConnectionStrings__postgres");
+            else if (store.Text is "etcd" && addresses.EtcdSetting is null)
+                problems.Add($"{store.Source} is 'etcd' but there is no connection string; set ConnectionStrings__etcd, for example to http://localhost:2379");
+            return store.Text;
         }
 
-        (string Store, GivenValue? From)[] servers =
+        (string Store, SettingValue? From)[] servers =
         [
-            ("redis", addresses.RedisFrom), ("postgres", addresses.PostgresFrom), ("etcd", addresses.EtcdFrom),
+            ("redis", addresses.RedisSetting), ("postgres", addresses.PostgresSetting), ("etcd", addresses.EtcdSetting),
         ];
         var present = servers.Where(a => a.From is not null).ToList();
         if (present.Count > 1)
         {
             problems.Add($"{SharedSettings.Store.Flag} is required because {string.Join(" and ", present.Select(a => a.From!.Source))} are set; " +
-                $"allowed: one of {string.Join(", ", known)}");
+                $"allowed: one of {string.Join(", ", supported)}");
         }
 
         return present.Count > 0 ? present[0].Store : "file";
     }
 
-    private static KubernetesOptions? ReadCluster(GivenValues given, List<string> problems)
+    private static KubernetesOptions? ReadCluster(SettingValues given, List<string> problems)
     {
-        var (kubeconfig, space) = (given[SharedSettings.Kubeconfig], given[SharedSettings.Namespace]);
+        var (kubeconfig, namespaceName) = (given[SharedSettings.Kubeconfig], given[SharedSettings.Namespace]);
         try
         {
-            return KubernetesOptions.Read(kubeconfig?.Text, space?.Text);
+            return KubernetesOptions.Read(kubeconfig?.Text, namespaceName?.Text);
         }
-        catch (ArgumentException unusable)
+        catch (ArgumentException exception)
         {
-            problems.Add($"{(kubeconfig ?? given[SharedSettings.Store])!.Source} is '{(kubeconfig ?? given[SharedSettings.Store])!.Text}': {unusable.Message}");
+            problems.Add($"{(kubeconfig ?? given[SharedSettings.Store])!.Source} is '{(kubeconfig ?? given[SharedSettings.Store])!.Text}': {exception.Message}");
             return null;
         }
     }
 
-    private static string ReadFolder(GivenValues given, List<string> problems)
+    private static string ReadFolder(SettingValues given, List<string> problems)
     {
         if (given[SharedSettings.LockDirectory] is not { } folder)
             return FileStore.DefaultFolder;
@@ -102,9 +102,9 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         return Path.GetFullPath(folder.Text);
     }
 
-    private static string Name(EndPoint endPoint) =>
+    private static string FormatEndPoint(EndPoint endPoint) =>
         endPoint is DnsEndPoint dns ? $"{dns.Host}:{dns.Port}" : $"{endPoint}";
 
-    private static string Database(NpgsqlConnectionStringBuilder settings) =>
+    private static string DescribeDatabase(NpgsqlConnectionStringBuilder settings) =>
         $"postgres at {settings.Host}:{settings.Port}{(settings.Database is { Length: > 0 } name ? $", database {name}" : "")}";
 }

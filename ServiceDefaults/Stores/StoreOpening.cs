@@ -22,7 +22,7 @@ internal static class StoreOpening
     /// </summary>
     public static IElectionStore Open(this StoreChoice choice) => choice.Kind switch
     {
-        "redis" => new LateRedisStore(
+        "redis" => new LazyRedisStore(
             () => ConnectionMultiplexer.Connect(choice.Addresses.Redis!),
             client => new RedisStore(client),
             confirmByReplicas: 0),

@@ -21,14 +21,14 @@ internal static class Demo
             _ => null,
         };
         if (demo is null)
-            return Help(arguments is ["--help" or "-h"] ? null : $"Unknown demo '{string.Join(' ', arguments)}'. Available demos:");
+            return PrintHelp(arguments is ["--help" or "-h"] ? null : $"Unknown demo '{string.Join(' ', arguments)}'. Available demos:");
         await using var output = Console.OpenStandardOutput();
         using var lines = new LineWriter(output);
         using var stopping = new CancellationTokenSource();
         using var interrupt = StopOn(PosixSignal.SIGINT, stopping);
         using var hangUp = StopOn(PosixSignal.SIGHUP, stopping);
         using var terminate = StopOn(PosixSignal.SIGTERM, stopping);
-        return await demo(new DemoScreen(lines, DemoScreen.HasColours), stopping.Token);
+        return await demo(new DemoScreen(lines, DemoScreen.UseColors), stopping.Token);
     }
 
     public static string HelpText()
@@ -37,13 +37,13 @@ internal static class Demo
         return text.ReadToEnd();
     }
 
-    private static int Help(string? problem)
+    private static int PrintHelp(string? error)
     {
-        var to = problem is null ? Console.Out : Console.Error;
-        if (problem is not null)
-            to.WriteLine(problem);
-        to.Write(HelpText());
-        return problem is null ? 0 : OrderlyExit.WrongSettings;
+        var writer = error is null ? Console.Out : Console.Error;
+        if (error is not null)
+            writer.WriteLine(error);
+        writer.Write(HelpText());
+        return error is null ? 0 : WorkerRunner.InvalidSettingsExitCode;
     }
 
     private static PosixSignalRegistration StopOn(PosixSignal signal, CancellationTokenSource stopping) =>

@@ -9,23 +9,23 @@ namespace AspireElection.Workers.Demos;
 /// <summary>A worker of the file demo: another instance of this application, running as a child process.</summary>
 internal sealed class DemoWorker : IDisposable
 {
-    private const int Terminate = 15;
+    private const int SigTerm = 15;
 
-    private static readonly TimeSpan s_longestKill = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Process _process;
-    private readonly Task _read;
+    private readonly Task _outputRelay;
     private readonly DemoScreen _screen;
     private readonly int _number;
-    private readonly TaskCompletionSource<DateTimeOffset> _led = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<DateTimeOffset> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _knows = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<DateTimeOffset> _becameLeader = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<DateTimeOffset> _lostLeadership = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _leaderKnown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private DemoWorker(int number, ProcessStartInfo info, DemoScreen screen)
     {
         (_number, _screen) = (number, screen);
         _process = Process.Start(info)!;
-        _read = Task.WhenAll(ShowAsync(_process.StandardOutput), ShowAsync(_process.StandardError));
+        _outputRelay = Task.WhenAll(RelayAsync(_process.StandardOutput), RelayAsync(_process.StandardError));
     }
 
     /// <summary>How <see cref="Stop"/> reaches a worker, for display.</summary>
@@ -36,13 +36,13 @@ internal sealed class DemoWorker : IDisposable
     public int ProcessId => _process.Id;
 
     /// <summary>Completes with the timestamp of the worker's BECAME LEADER event line.</summary>
-    public Task<DateTimeOffset> Led => _led.Task;
+    public Task<DateTimeOffset> BecameLeader => _becameLeader.Task;
 
     /// <summary>Completes with the timestamp of the worker's LOST LEADERSHIP event line.</summary>
-    public Task<DateTimeOffset> Lost => _lost.Task;
+    public Task<DateTimeOffset> LostLeadership => _lostLeadership.Task;
 
     /// <summary>Completes when the worker has become the leader or has observed one.</summary>
-    public Task Knows => _knows.Task;
+    public Task LeaderKnown => _leaderKnown.Task;
 
     /// <summary>
     /// Starts the worker with the 1-based index <paramref name="number"/>, using a file store in
@@ -79,16 +79,16 @@ internal sealed class DemoWorker : IDisposable
         if (OperatingSystem.IsWindows())
             _process.StandardInput.Close();
         else
-            _ = Kill(_process.Id, Terminate);
+            _ = Kill(_process.Id, SigTerm);
     }
 
     /// <summary>
     /// Waits until the worker has exited and all of its output is printed, and returns its exit code.
     /// </summary>
-    public async Task<int> EndAsync(CancellationToken cancellationToken)
+    public async Task<int> WaitForExitAsync(CancellationToken cancellationToken)
     {
         await _process.WaitForExitAsync(cancellationToken);
-        await _read.WaitAsync(cancellationToken);
+        await _outputRelay.WaitAsync(cancellationToken);
         return _process.ExitCode;
     }
 
@@ -98,7 +98,7 @@ internal sealed class DemoWorker : IDisposable
         {
             _process.Kill();
             // The folder is deleted next, so the worker must no longer be writing to it.
-            _process.WaitForExit(s_longestKill);
+            _process.WaitForExit(s_killTimeout);
         }
 
         _process.Dispose();
@@ -108,24 +108,24 @@ internal sealed class DemoWorker : IDisposable
     /// Relays a pipe on a dedicated thread. On Windows, reading a child's pipe blocks a thread, and the demo's six
     /// pipes would starve the thread pool.
     /// </summary>
-    private Task ShowAsync(StreamReader lines) =>
-        Task.Factory.StartNew(() => Show(lines), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private Task RelayAsync(StreamReader lines) =>
+        Task.Factory.StartNew(() => Relay(lines), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private void Show(StreamReader lines)
+    private void Relay(StreamReader lines)
     {
         while (lines.ReadLine() is { } line)
         {
-            _screen.Line(_number, line);
+            _screen.WriteNodeLine(_number, line);
             if (line.Contains("BECAME LEADER", StringComparison.Ordinal))
-                _led.TrySetResult(TimeOf(line));
+                _becameLeader.TrySetResult(ParseTimestamp(line));
             if (line.Contains("LOST LEADERSHIP", StringComparison.Ordinal))
-                _lost.TrySetResult(TimeOf(line));
+                _lostLeadership.TrySetResult(ParseTimestamp(line));
             if (line.Contains("LEADER ", StringComparison.Ordinal) && line.Contains("term=", StringComparison.Ordinal))
-                _knows.TrySetResult();
+                _leaderKnown.TrySetResult();
         }
     }
 
-    private static DateTimeOffset TimeOf(string line) =>
+    private static DateTimeOffset ParseTimestamp(string line) =>
         DateTimeOffset.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
 
     [DllImport("libc", EntryPoint = "kill")]

@@ -7,57 +7,57 @@ namespace AspireElection.Workers.Demos;
 /// </summary>
 internal static class FileDemo
 {
-    private const int Workers = 3;
+    private const int WorkerCount = 3;
 
-    private static readonly TimeSpan Scene = TimeSpan.FromSeconds(3.2);
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StepDelay = TimeSpan.FromSeconds(3.2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     // This is longer than a worker needs to resign, deregister and exit.
-    private static readonly TimeSpan LongestEnd = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(10);
 
     public static async Task<int> RunAsync(DemoScreen screen, CancellationToken stopping)
     {
         var folder = Directory.CreateTempSubdirectory("election-demo-");
         var workers = new List<DemoWorker>();
-        var done = false;
+        var succeeded = false;
         try
         {
-            screen.Say($"Three workers elect a leader through files in {folder.FullName}.");
-            for (var number = 1; number <= Workers; number++)
+            screen.Narrate($"Three workers elect a leader through files in {folder.FullName}.");
+            for (var number = 1; number <= WorkerCount; number++)
                 workers.Add(DemoWorker.Start(number, folder.FullName, screen));
-            await Task.WhenAll(workers.Select(w => w.Knows)).WaitAsync(Limit, stopping);
+            await Task.WhenAll(workers.Select(w => w.LeaderKnown)).WaitAsync(WaitTimeout, stopping);
             // Other workers may report the new leader before it prints its own event line.
-            var leader = await (await Task.WhenAny(workers.Select(NextAsync)).WaitAsync(Limit, stopping));
-            await Task.Delay(Scene, stopping);
+            var leader = await (await Task.WhenAny(workers.Select(WhenLeaderAsync)).WaitAsync(WaitTimeout, stopping));
+            await Task.Delay(StepDelay, stopping);
 
-            screen.Say($"Stopping the leader {leader.Id}: {DemoWorker.StopSignal} to process {leader.ProcessId}.");
+            screen.Narrate($"Stopping the leader {leader.Id}: {DemoWorker.StopSignal} to process {leader.ProcessId}.");
             var stopped = DateTimeOffset.UtcNow;
             leader.Stop();
-            var next = await (await Task.WhenAny(workers.Where(w => w != leader).Select(NextAsync)).WaitAsync(Limit, stopping));
-            var (led, lost) = (await next.Led, await leader.Lost.WaitAsync(Limit, stopping));
-            screen.Say($"{next.Id} took over {Milliseconds(led - stopped)} after the signal, {Milliseconds(led - lost)} after {leader.Id} resigned.");
-            await Task.Delay(Scene, stopping);
-            done = true;
+            var next = await (await Task.WhenAny(workers.Where(w => w != leader).Select(WhenLeaderAsync)).WaitAsync(WaitTimeout, stopping));
+            var (electedAt, resignedAt) = (await next.BecameLeader, await leader.LostLeadership.WaitAsync(WaitTimeout, stopping));
+            screen.Narrate($"{next.Id} took over {Milliseconds(electedAt - stopped)} after the signal, {Milliseconds(electedAt - resignedAt)} after {leader.Id} resigned.");
+            await Task.Delay(StepDelay, stopping);
+            succeeded = true;
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            done = true;
+            succeeded = true;
         }
         catch (TimeoutException)
         {
-            screen.Say($"No worker took over within {Limit.TotalSeconds:0} s.");
+            screen.Narrate($"No worker took over within {WaitTimeout.TotalSeconds:0} s.");
         }
         finally
         {
-            screen.Say("Stopping all workers.");
+            screen.Narrate("Stopping all workers.");
             // A worker that was interrupted together with the demo, before it registered its signal handlers, exits
             // with the signal's code. That is not a failure.
-            done &= await EndAsync(workers, screen) || stopping.IsCancellationRequested;
-            done &= TryDelete(folder, screen);
+            succeeded &= await StopAllAsync(workers, screen) || stopping.IsCancellationRequested;
+            succeeded &= TryDelete(folder, screen);
         }
 
-        screen.Say(done ? "All workers exited cleanly, and their folder was deleted." : "The demo failed; see the output above.");
-        return done ? 0 : OrderlyExit.NotStarted;
+        screen.Narrate(succeeded ? "All workers exited cleanly, and their folder was deleted." : "The demo failed; see the output above.");
+        return succeeded ? 0 : WorkerRunner.StartupFailedExitCode;
     }
 
     private static bool TryDelete(DirectoryInfo folder, DemoScreen screen)
@@ -70,14 +70,14 @@ internal static class FileDemo
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             // On Windows, a virus scanner can keep a file open.
-            screen.Say($"The folder '{folder.FullName}' could not be deleted: {failure.Message}");
+            screen.Narrate($"The folder '{folder.FullName}' could not be deleted: {failure.Message}");
             return false;
         }
     }
 
-    private static async Task<DemoWorker> NextAsync(DemoWorker worker)
+    private static async Task<DemoWorker> WhenLeaderAsync(DemoWorker worker)
     {
-        await worker.Led;
+        await worker.BecameLeader;
         return worker;
     }
 
@@ -85,24 +85,24 @@ internal static class FileDemo
     /// Stops all workers, the leader last, so that none is elected just before it stops. Returns true if all exited
     /// with code 0.
     /// </summary>
-    private static async Task<bool> EndAsync(List<DemoWorker> workers, DemoScreen screen)
+    private static async Task<bool> StopAllAsync(List<DemoWorker> workers, DemoScreen screen)
     {
-        using var limit = new CancellationTokenSource(LongestEnd);
-        var inOrder = true;
-        foreach (var worker in workers.OrderBy(w => w.Led.IsCompleted && !w.Lost.IsCompleted))
+        using var timeout = new CancellationTokenSource(ExitTimeout);
+        var allSucceeded = true;
+        foreach (var worker in workers.OrderBy(w => w.BecameLeader.IsCompleted && !w.LostLeadership.IsCompleted))
         {
             try
             {
                 worker.Stop();
-                var code = await worker.EndAsync(limit.Token);
-                inOrder &= code == 0;
+                var code = await worker.WaitForExitAsync(timeout.Token);
+                allSucceeded &= code == 0;
                 if (code != 0)
-                    screen.Say($"{worker.Id} exited with code {code}.");
+                    screen.Narrate($"{worker.Id} exited with code {code}.");
             }
             catch (OperationCanceledException)
             {
-                inOrder = false;
-                screen.Say($"{worker.Id} did not exit within {LongestEnd.TotalSeconds:0} s; killing it.");
+                allSucceeded = false;
+                screen.Narrate($"{worker.Id} did not exit within {ExitTimeout.TotalSeconds:0} s; killing it.");
             }
             finally
             {
@@ -110,7 +110,7 @@ internal static class FileDemo
             }
         }
 
-        return inOrder;
+        return allSucceeded;
     }
 
     private static string Milliseconds(TimeSpan duration) => string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0.0} ms");

@@ -27,7 +27,7 @@ internal static class DrillEndpoints
         if (app.Services.GetService<QuorumStore>() is { } peer)
         {
             var drill = app.Services.GetRequiredKeyedService<Drill>(settings.LockName);
-            peer.IsCut = () => drill.IsCut;
+            peer.IsIsolated = () => drill.IsCut;
         }
     }
 

@@ -10,12 +10,12 @@ namespace AspireElection.Workers.Http;
 /// </summary>
 internal static class ElectionEndpoints
 {
-    private static readonly TimeSpan JobsLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan JobsTimeout = TimeSpan.FromSeconds(2);
 
     public static void MapElection(this WebApplication app)
     {
-        app.MapGet("/", (WorkerSettings settings, Elections elections) => LeaderText.Of(elections.Find(settings.LockName)!.Snapshot()));
-        app.MapGet("/election", (Elections elections) => elections.Candidates.Select(c => ElectionAnswer.From(c.Snapshot())).ToArray());
+        app.MapGet("/", (WorkerSettings settings, Elections elections) => LeaderText.Format(elections.Find(settings.LockName)!.Snapshot()));
+        app.MapGet("/election", (Elections elections) => elections.Candidates.Select(c => ElectionResponse.From(c.Snapshot())).ToArray());
         app.MapGet("/leader", (WorkerSettings settings, Elections elections) => elections.Find(settings.LockName)!.IsLeader
             ? Results.Text("leader\n")
             : Results.Text("not the leader\n", statusCode: StatusCodes.Status503ServiceUnavailable));
@@ -25,26 +25,26 @@ internal static class ElectionEndpoints
     /// <summary>
     /// Returns the persisted state of each job, or an initial state if it has none. Every node returns the same result.
     /// </summary>
-    private static async Task<Results<Ok<JobAnswer[]>, ContentHttpResult>> JobsAsync(
+    private static async Task<Results<Ok<JobResponse[]>, ContentHttpResult>> JobsAsync(
         WorkerSettings settings, Elections elections, IServiceProvider services, CancellationToken cancellationToken)
     {
         var candidate = elections.Find(settings.LockName)!;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(JobsLimit);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(JobsTimeout);
         try
         {
             // WaitAsync enforces the timeout even if the store ignores its cancellation token.
-            var written = (await JobState.ReadAllAsync(candidate.Store, candidate.Election, limit.Token).WaitAsync(limit.Token))
+            var persisted = (await JobState.ReadAllAsync(candidate.Store, candidate.Election, timeout.Token).WaitAsync(timeout.Token))
                 .ToDictionary(s => s.Job);
             var jobs = services.GetKeyedServices<ILeaderJob>(settings.LockName)
-                .Select(job => written.GetValueOrDefault(job.Name) ?? new JobState { Job = job.Name, Schedule = job.Schedule.ToString() });
-            return TypedResults.Ok(jobs.Select(JobAnswer.From).ToArray());
+                .Select(job => persisted.GetValueOrDefault(job.Name) ?? new JobState { Job = job.Name, Schedule = job.Schedule.ToString() });
+            return TypedResults.Ok(jobs.Select(JobResponse.From).ToArray());
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
             var reason = exception switch
             {
-                OperationCanceledException => $"no response within {JobsLimit.TotalSeconds:0} s",
+                OperationCanceledException => $"no response within {JobsTimeout.TotalSeconds:0} s",
                 StoreUnavailableException => exception.Message,
                 _ => exception.GetType().Name,
             };

@@ -3,7 +3,7 @@ namespace AspireElection.Workers.Http;
 /// <summary>Formats the sentence that <c>GET /</c> returns about the current leader.</summary>
 internal static class LeaderText
 {
-    public static string Of(ElectionSnapshot seen) => seen switch
+    public static string Format(ElectionSnapshot snapshot) => snapshot switch
     {
         { IsLeader: true } => "I am the leader",
         { Leader: null } => "I am a follower and there is no leader",

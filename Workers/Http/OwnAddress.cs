@@ -10,5 +10,5 @@ internal sealed class OwnAddress(IServer server, WorkerSettings settings)
     private string? _url;
 
     /// <summary>An absolute URL, or null while the server is not listening.</summary>
-    public string? Url => _url ??= ServerAddress.Of(server, settings.Address?.Host, settings.Address?.Port);
+    public string? Url => _url ??= ServerAddress.Resolve(server, settings.Address?.Host, settings.Address?.Port);
 }

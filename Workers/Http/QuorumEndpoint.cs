@@ -9,13 +9,13 @@ internal static class QuorumEndpoint
     /// The interval is long because each ping wakes the process. The accepting side only cleans up dead connections;
     /// the connecting peer detects them and reconnects.
     /// </summary>
-    private static readonly TimeSpan Probe = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(20);
 
     public static void MapQuorum(this WebApplication app)
     {
         if (app.Services.GetService<QuorumStore>() is not { } peer)
             return;
-        app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = Probe, KeepAliveTimeout = Probe });
+        app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = KeepAliveInterval, KeepAliveTimeout = KeepAliveInterval });
         app.Map("/quorum", async (HttpContext context) =>
         {
             if (!context.WebSockets.IsWebSocketRequest)

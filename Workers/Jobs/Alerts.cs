@@ -16,7 +16,7 @@ internal sealed partial class Alerts(WorkerSettings settings, ILogger<Alerts> lo
     private static readonly Counter<long> Leaderless = Meter.CreateCounter<long>(
         "election.alerts", "{alert}", "The number of times an election had no leader for longer than its lease duration");
 
-    private long _lookedAt;
+    private long _lastCheckedTerm;
 
     public string Name => "alerts";
 
@@ -25,7 +25,7 @@ internal sealed partial class Alerts(WorkerSettings settings, ILogger<Alerts> lo
     public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
         var leadership = context.Leadership;
-        if (Interlocked.Exchange(ref _lookedAt, leadership.Token) != leadership.Token &&
+        if (Interlocked.Exchange(ref _lastCheckedTerm, leadership.Token) != leadership.Token &&
             leadership.LeaderlessBefore is { } gap && gap > settings.Election.LeaseDuration)
         {
             LogLeaderless(logger, leadership.Term.Election, gap.TotalSeconds, leadership.Token);

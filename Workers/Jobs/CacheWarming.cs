@@ -12,16 +12,16 @@ namespace AspireElection.Workers.Jobs;
 /// </summary>
 internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
 {
-    private const string Newest = "SELECT id, name, price_cents, updated FROM products ORDER BY updated DESC, id LIMIT 1000";
+    private const string NewestProductsQuery = "SELECT id, name, price_cents, updated FROM products ORDER BY updated DESC, id LIMIT 1000";
 
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     // The entries outlive a leader change, so that the cache stays warm during a failover.
-    private static readonly TimeSpan Kept = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan TimeToLive = TimeSpan.FromMinutes(5);
 
     public string Name => "cache-warming";
 
-    public JobSchedule Schedule { get; } = JobSchedule.Every(Period);
+    public JobSchedule Schedule { get; } = JobSchedule.Every(Interval);
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
@@ -33,9 +33,9 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
             return JobOutcome.Done;
         // Creating the client blocks until it has connected, which must not delay resigning.
         var redis = await Task.Run(services.GetRequiredService<IConnectionMultiplexer>, stopping).WaitAsync(stopping);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(Period);
-        await RedisFence.SetAsync(redis.GetDatabase(), context.Term, products, Kept, limit.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        timeout.CancelAfter(Interval);
+        await RedisFence.SetAsync(redis.GetDatabase(), context.Term, products, TimeToLive, timeout.Token);
         return JobOutcome.Done;
     }
 
@@ -50,7 +50,7 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
         NpgsqlDataSource database, Term term, CancellationToken stopping)
     {
         var products = new List<KeyValuePair<RedisKey, RedisValue>>();
-        await using var command = database.CreateCommand(Newest);
+        await using var command = database.CreateCommand(NewestProductsQuery);
         await using var reader = await command.ExecuteReaderAsync(stopping);
         while (await reader.ReadAsync(stopping))
         {

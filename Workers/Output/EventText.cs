@@ -7,8 +7,8 @@ namespace AspireElection.Workers.Output;
 /// Formats the lines on standard output. Scripts and tests parse them, so their format must not change.
 /// </summary>
 /// <param name="nodeId">The ID of this node.</param>
-/// <param name="colours">Whether to use ANSI colors.</param>
-internal sealed class EventText(string nodeId, bool colours)
+/// <param name="useColors">Whether to use ANSI colors.</param>
+internal sealed class EventText(string nodeId, bool useColors)
 {
     private const string Green = "32";
     private const string Red = "31";
@@ -24,13 +24,13 @@ internal sealed class EventText(string nodeId, bool colours)
     public string NewLeader(DateTimeOffset at, Leader leader) =>
         Line(at, $"📣 [{nodeId}] NEW LEADER {leader.NodeId} term={leader.Term}", Cyan);
 
-    public string Status(DateTimeOffset at, bool leads) => string.Create(
+    public string Status(DateTimeOffset at, bool isLeader) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{(leads ? "👑" : "👥")} [{nodeId}] Status: {(leads ? "LEADER" : "FOLLOWER")} - Heartbeat at {at.UtcDateTime:HH:mm:ss}");
+        $"{(isLeader ? "👑" : "👥")} [{nodeId}] Status: {(isLeader ? "LEADER" : "FOLLOWER")} - Heartbeat at {at.UtcDateTime:HH:mm:ss}");
 
-    private string Line(DateTimeOffset at, string text, string? colour)
+    private string Line(DateTimeOffset at, string text, string? color)
     {
         var line = string.Create(CultureInfo.InvariantCulture, $"{at.UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} {text}");
-        return colours && colour is not null ? $"\e[{colour}m{line}\e[0m" : line;
+        return useColors && color is not null ? $"\e[{color}m{line}\e[0m" : line;
     }
 }

@@ -11,7 +11,7 @@ internal sealed class LineWriter : IDisposable
 {
     private const int Capacity = 1024;
 
-    private static readonly TimeSpan LongestEnd = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly BlockingCollection<string> _lines = new(Capacity);
     private readonly Stream _output;
@@ -35,15 +35,15 @@ internal sealed class LineWriter : IDisposable
     public void Dispose()
     {
         _lines.CompleteAdding();
-        _thread.Join(LongestEnd);
+        _thread.Join(FlushTimeout);
     }
 
     private void WriteAll()
     {
-        var readable = true;
+        var isOpen = true;
         foreach (var line in _lines.GetConsumingEnumerable())
         {
-            if (!readable)
+            if (!isOpen)
                 continue;
             try
             {
@@ -53,7 +53,7 @@ internal sealed class LineWriter : IDisposable
             catch (Exception exception) when (exception is IOException or ObjectDisposedException or UnauthorizedAccessException)
             {
                 // The reader has closed the pipe, or the process is exiting. The election continues without output.
-                readable = false;
+                isOpen = false;
             }
         }
     }

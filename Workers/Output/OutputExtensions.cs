@@ -25,9 +25,9 @@ internal static class OutputExtensions
         builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton<TimeProvider>(BootClock.Instance);
         builder.Services.AddSingleton(lines);
-        builder.Services.AddSingleton(new EventText(settings.Election.NodeId, settings.Colours));
+        builder.Services.AddSingleton(new EventText(settings.Election.NodeId, settings.UseColors));
         builder.Services.AddSingleton<OwnAddress>();
-        builder.Services.AddSingleton<FirstAnswer>();
+        builder.Services.AddSingleton<HttpWarmUp>();
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, AnswersJson.Default));
         builder.Services.AddSingleton<EventLines>();
         builder.Services.AddOptions<ElectionOptions>(settings.LockName).Configure<EventLines, OwnAddress>((options, events, address) =>
@@ -35,7 +35,7 @@ internal static class OutputExtensions
             events.Attach(options.Callbacks);
             options.Address = () => address.Url;
         });
-        builder.Services.AddHostedService<Announcement>();
+        builder.Services.AddHostedService<StartupBanner>();
         builder.Services.AddHostedService<StatusLine>();
     }
 }

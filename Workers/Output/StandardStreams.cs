@@ -14,7 +14,7 @@ internal static class StandardStreams
     private const int CloseOnExec = 0x80000;
 
     /// <summary>Discards console output to any standard stream that was closed.</summary>
-    public static void LeaveClosed()
+    public static void DiscardIfClosed()
     {
         if (IsClosed(Output))
             Console.SetOut(TextWriter.Null);
@@ -28,11 +28,11 @@ internal static class StandardStreams
     /// An inherited descriptor cannot have the close-on-exec flag, so a descriptor that has it was opened by this
     /// process.
     /// </summary>
-    private static bool IsClosed(int number)
+    private static bool IsClosed(int descriptor)
     {
         try
         {
-            return OperatingSystem.IsLinux() && File.ReadLines($"/proc/self/fdinfo/{number}")
+            return OperatingSystem.IsLinux() && File.ReadLines($"/proc/self/fdinfo/{descriptor}")
                 .Where(line => line.StartsWith(Flags, StringComparison.Ordinal))
                 .Any(line => (Convert.ToInt32(line[Flags.Length..].Trim(), 8) & CloseOnExec) != 0);
         }
@@ -40,7 +40,7 @@ internal static class StandardStreams
         {
             return true;
         }
-        catch (Exception unreadable) when (unreadable is UnauthorizedAccessException or FormatException or OverflowException)
+        catch (Exception exception) when (exception is UnauthorizedAccessException or FormatException or OverflowException)
         {
             return false;
         }

@@ -6,14 +6,14 @@ namespace AspireElection.Workers.Output;
 internal sealed class StatusLine(WorkerSettings settings, EventText text, LineWriter lines, TimeProvider clock, IServiceProvider services)
     : BackgroundService
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (!settings.StatusLine)
             return;
         var candidate = services.GetRequiredKeyedService<Candidate>(settings.LockName);
-        using var timer = new PeriodicTimer(Period, clock);
+        using var timer = new PeriodicTimer(Interval, clock);
         while (await timer.WaitForNextTickAsync(stoppingToken))
             lines.Write(text.Status(clock.GetUtcNow(), candidate.IsLeader));
     }

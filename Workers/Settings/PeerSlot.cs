@@ -11,17 +11,17 @@ namespace AspireElection.Workers.Settings;
 /// </remarks>
 internal static class PeerSlot
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Keeps the lock files open, and therefore locked, until the process exits.</summary>
-    private static readonly List<FileStream> Held = [];
+    private static readonly List<FileStream> LockFiles = [];
 
     /// <summary>
     /// Returns the configured node ID, or else the machine name if it is a peer. Returns null if the process must claim
     /// a free peer.
     /// </summary>
-    public static string? Named(QuorumSettings quorum, GivenValue? given, List<string> problems)
+    public static string? ResolveId(QuorumSettings quorum, SettingValue? given, List<string> problems)
     {
         var host = Environment.MachineName;
         // Windows reports the computer name in upper case, however it was entered.
@@ -39,14 +39,14 @@ internal static class PeerSlot
     }
 
     /// <summary>Configures this process as the specified peer, listening on that peer's address.</summary>
-    public static void ListenAs(WorkerSettings settings, string id, GivenValue? urls, List<string> problems)
+    public static void ListenAs(WorkerSettings settings, string id, SettingValue? urls, List<string> problems)
     {
         // Set the ID even if it is the machine name, because the default node ID may have an instance suffix.
         settings.Election.NodeId = id;
-        var own = settings.Quorum!.ListenUrl(id);
-        var port = new Uri(own.Replace("*", "host", StringComparison.Ordinal)).Port;
+        var peerUrl = settings.Quorum!.ListenUrl(id);
+        var port = new Uri(peerUrl.Replace("*", "host", StringComparison.Ordinal)).Port;
         if (urls is null)
-            settings.Urls = own;
+            settings.Urls = peerUrl;
         else if (!settings.Urls.Split(';').Any(u => u.EndsWith($":{port}", StringComparison.Ordinal)))
             problems.Add($"{urls.Source} is '{urls.Text}'; omit it or use port {port}, which {SharedSettings.Peers.Flag} assigns to {id}");
     }
@@ -58,24 +58,24 @@ internal static class PeerSlot
     public static void Claim(WorkerSettings settings, List<string> problems)
     {
         var quorum = settings.Quorum!;
-        var here = quorum.Cluster.Peers.Where(p => p.Value.IsLoopback).Select(p => p.Key).ToList();
-        if (here.Contains(settings.Election.NodeId))
-            here = [settings.Election.NodeId];
+        var localPeers = quorum.Cluster.Peers.Where(p => p.Value.IsLoopback).Select(p => p.Key).ToList();
+        if (localPeers.Contains(settings.Election.NodeId))
+            localPeers = [settings.Election.NodeId];
         try
         {
             Directory.CreateDirectory(quorum.DataDirectory);
             // Retry, because the process that this one replaces may still be exiting.
-            for (var waited = TimeSpan.Zero; waited < LongestWait; waited += Pause, Thread.Sleep(Pause))
+            for (var waited = TimeSpan.Zero; waited < ClaimTimeout; waited += RetryInterval, Thread.Sleep(RetryInterval))
             {
-                if (here.Find(peer => TryLock(Path.Combine(quorum.DataDirectory, $"slot-{peer}"))) is not { } id)
+                if (localPeers.Find(peer => TryLock(Path.Combine(quorum.DataDirectory, $"slot-{peer}"))) is not { } id)
                     continue;
 
                 settings.Election.NodeId = id;
-                settings.Urls = settings.UrlsGiven ? $"{settings.Urls};{quorum.ListenUrl(id)}" : quorum.ListenUrl(id);
+                settings.Urls = settings.HasExplicitUrls ? $"{settings.Urls};{quorum.ListenUrl(id)}" : quorum.ListenUrl(id);
                 return;
             }
 
-            problems.Add($"{SharedSettings.Peers.Flag}: already in use on this machine: {string.Join(", ", here)}; run only one process per peer");
+            problems.Add($"{SharedSettings.Peers.Flag}: already in use on this machine: {string.Join(", ", localPeers)}; run only one process per peer");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -87,7 +87,7 @@ internal static class PeerSlot
     /// <summary>
     /// Locks the slot of an explicitly configured peer, so that a process without a node ID cannot claim it.
     /// </summary>
-    public static void Hold(WorkerSettings settings)
+    public static void Reserve(WorkerSettings settings)
     {
         try
         {
@@ -104,7 +104,7 @@ internal static class PeerSlot
     {
         try
         {
-            Held.Add(new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            LockFiles.Add(new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
             return true;
         }
         catch (IOException) when (File.Exists(path))

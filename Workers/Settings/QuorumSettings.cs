@@ -13,7 +13,7 @@ internal sealed record QuorumSettings(QuorumPeers Cluster, string DataDirectory)
     /// Reads the peer's settings, or returns null if another store is selected. The settings are validated whenever
     /// they are present, so that errors are reported early.
     /// </summary>
-    public static QuorumSettings? Read(GivenValues given, StoreChoice store, List<string> problems)
+    public static QuorumSettings? Read(SettingValues given, StoreChoice store, List<string> problems)
     {
         var folder = given[SettingsTable.DataDirectory];
         if (folder is not null && File.Exists(folder.Text))

@@ -11,17 +11,17 @@ namespace AspireElection.Workers.Settings;
 /// </summary>
 internal sealed class SettingsReader
 {
-    private const int ShortestSecret = 16;
+    private const int MinSecretLength = 16;
 
     /// <summary>The stores that the worker supports.</summary>
-    private static readonly string[] Stores = ["redis", "postgres", "etcd", "kubernetes", "file", "quorum", "memory"];
+    private static readonly string[] SupportedStores = ["redis", "postgres", "etcd", "kubernetes", "file", "quorum", "memory"];
 
-    private readonly GivenValues _given;
+    private readonly SettingValues _values;
     private readonly List<string> _problems;
 
-    private SettingsReader(GivenValues given, List<string> problems)
+    private SettingsReader(SettingValues given, List<string> problems)
     {
-        _given = given;
+        _values = given;
         _problems = problems;
     }
 
@@ -30,7 +30,7 @@ internal sealed class SettingsReader
         IReadOnlyList<string> arguments, Func<string, string?> environment, Func<string, string?> appSettings)
     {
         var problems = new List<string>();
-        var given = GivenValues.Read(SettingsTable.All, arguments, environment, appSettings, problems);
+        var given = SettingValues.Read(SettingsTable.All, arguments, environment, appSettings, problems);
         if (given.Help)
             return (null, [], true);
         var settings = new SettingsReader(given, problems).Read(environment);
@@ -39,63 +39,63 @@ internal sealed class SettingsReader
 
     private WorkerSettings Read(Func<string, string?> environment)
     {
-        var election = ReadElection(DefaultNodeId.Of(environment));
-        var (urls, urlsSource) = ListenUrls.Read(_given, _problems);
-        var store = StoreChoice.Read(_given, Stores, _problems);
-        var quorum = QuorumSettings.Read(_given, store, _problems);
-        var peer = quorum is null ? null : PeerSlot.Named(quorum, _given[SettingsTable.NodeId], _problems);
+        var election = ReadElection(DefaultNodeId.FromEnvironment(environment));
+        var (urls, urlsSource) = ListenUrls.Read(_values, _problems);
+        var store = StoreChoice.Read(_values, SupportedStores, _problems);
+        var quorum = QuorumSettings.Read(_values, store, _problems);
+        var peer = quorum is null ? null : PeerSlot.ResolveId(quorum, _values[SettingsTable.NodeId], _problems);
         // Find the setting that determined the URLs; the other may be set but overridden. ASPNETCORE_HTTP_PORTS is
         // excluded, because a container image's default port must not override the peer list.
-        var given = new[] { _given[SharedSettings.Urls], _given[SharedSettings.Port] }.FirstOrDefault(value => value?.Source == urlsSource);
+        var given = new[] { _values[SharedSettings.Urls], _values[SharedSettings.Port] }.FirstOrDefault(value => value?.Source == urlsSource);
         var settings = new WorkerSettings
         {
             Store = store,
             LockName = LockName,
             Election = election,
-            LeaseDurationAsGiven = _given[SettingsTable.LeaseDuration] is { } lease
+            LeaseDurationDescription = _values[SettingsTable.LeaseDuration] is { } lease
                 ? $"{lease.Source} is '{lease.Text}'"
                 : $"{SettingsTable.LeaseDuration.Flag} (by default) is {SettingsTable.LeaseDuration.Default}",
-            StatusLine = Bool(SettingsTable.StatusLine) ?? !Console.IsOutputRedirected,
-            Colours = Terminal.SupportsColor && string.IsNullOrEmpty(environment("NO_COLOR")),
+            StatusLine = ReadBool(SettingsTable.StatusLine) ?? !Console.IsOutputRedirected,
+            UseColors = Terminal.SupportsColor && string.IsNullOrEmpty(environment("NO_COLOR")),
             Urls = urls,
             UrlsSource = quorum is not null && given is null ? SharedSettings.Peers.Flag! : urlsSource,
             Address = Parse(SettingsTable.Address, AnnouncedAddress.Parse, "host, host:port or http://host:port, such as 10.0.0.7"),
             Hosts = ReadHosts(),
-            AdminToken = Secret(SettingsTable.AdminToken),
+            AdminToken = ReadSecret(SettingsTable.AdminToken),
             Quorum = quorum,
             ClaimsPeer = quorum is not null && peer is null,
-            UrlsGiven = given is not null,
+            HasExplicitUrls = given is not null,
         };
         if (peer is not null && quorum!.Cluster.Ids.Contains(peer))
             PeerSlot.ListenAs(settings, peer, given, _problems);
         return settings;
     }
 
-    private string LockName => _given[SharedSettings.LockName]?.Text ?? SharedSettings.LockName.Default;
+    private string LockName => _values[SharedSettings.LockName]?.Text ?? SharedSettings.LockName.Default;
 
     private ElectionOptions ReadElection(string defaultNodeId)
     {
-        var before = _problems.Count;
-        var options = new ElectionOptions { NodeId = _given[SettingsTable.NodeId]?.Text ?? defaultNodeId };
-        options.Priority = Number(SettingsTable.Priority, int.MinValue, int.MaxValue) ?? 0;
-        options.LeaseDuration = Duration(SettingsTable.LeaseDuration) ?? options.LeaseDuration;
-        options.RenewPeriod = Duration(SettingsTable.RenewPeriod);
-        options.Margin = Duration(SettingsTable.Margin);
-        options.DrainLimit = Duration(SettingsTable.DrainLimit) ?? options.DrainLimit;
-        options.RetryPeriod = Duration(SettingsTable.RetryPeriod);
-        options.NodeTimeout = Duration(SettingsTable.NodeTimeout);
-        options.Observer = Bool(SettingsTable.Observer) ?? false;
-        options.ReplacesDeadAtOnce = Bool(SettingsTable.ReplaceDead) ?? true;
-        options.FailoverOnDisconnect = Bool(SettingsTable.ReplaceDisconnected);
-        var wrong = ElectionOptionsValidator.Problems(LockName, options).ToLookup(p => _given[SettingOf(p)] is not null);
-        foreach (var problem in wrong[true])
-            Add(problem);
+        var problemCount = _problems.Count;
+        var options = new ElectionOptions { NodeId = _values[SettingsTable.NodeId]?.Text ?? defaultNodeId };
+        options.Priority = ReadInt(SettingsTable.Priority, int.MinValue, int.MaxValue) ?? 0;
+        options.LeaseDuration = ReadDuration(SettingsTable.LeaseDuration) ?? options.LeaseDuration;
+        options.RenewPeriod = ReadDuration(SettingsTable.RenewPeriod);
+        options.Margin = ReadDuration(SettingsTable.Margin);
+        options.DrainLimit = ReadDuration(SettingsTable.DrainLimit) ?? options.DrainLimit;
+        options.RetryPeriod = ReadDuration(SettingsTable.RetryPeriod);
+        options.NodeTimeout = ReadDuration(SettingsTable.NodeTimeout);
+        options.Observer = ReadBool(SettingsTable.Observer) ?? false;
+        options.FailoverOnProcessExit = ReadBool(SettingsTable.ReplaceDead) ?? true;
+        options.FailoverOnDisconnect = ReadBool(SettingsTable.ReplaceDisconnected);
+        var problemsByIsExplicit = ElectionOptionsValidator.Problems(LockName, options).ToLookup(p => _values[SettingOf(p)] is not null);
+        foreach (var problem in problemsByIsExplicit[true])
+            AddProblem(problem);
         // Report invalid defaults only if there is no other error, because defaults may be derived from an invalid
         // value.
-        if (_problems.Count == before)
+        if (_problems.Count == problemCount)
         {
-            foreach (var problem in wrong[false])
-                Add(problem);
+            foreach (var problem in problemsByIsExplicit[false])
+                AddProblem(problem);
         }
 
         return options;
@@ -104,10 +104,10 @@ internal sealed class SettingsReader
     /// <summary>
     /// Reports a validation error from the library under the name of the corresponding flag or variable.
     /// </summary>
-    private void Add(ElectionOptionsProblem problem)
+    private void AddProblem(ElectionOptionsProblem problem)
     {
         var setting = SettingOf(problem);
-        var (name, value) = _given[setting] is { } given
+        var (name, value) = _values[setting] is { } given
             ? (given.Source, $"'{given.Text}'")
             : ($"{setting.Flag} (by default)", problem.Value);
         _problems.Add($"{name} is {value}; allowed: {problem.Allowed}");
@@ -125,15 +125,15 @@ internal sealed class SettingsReader
         _ => SettingsTable.NodeId,
     };
 
-    private TimeSpan? Duration(Setting setting) => Parse(setting, DurationText.Parse, DurationText.Allowed);
+    private TimeSpan? ReadDuration(Setting setting) => Parse(setting, DurationText.Parse, DurationText.Allowed);
 
-    private bool? Bool(Setting setting) => Parse(setting, Truth, "true or false");
+    private bool? ReadBool(Setting setting) => Parse(setting, ParseBool, "true or false");
 
-    private int? Number(Setting setting, int from, int to) => Parse(setting, text => Number(text, from, to), $"a whole number from {from} to {to}");
+    private int? ReadInt(Setting setting, int min, int max) => Parse(setting, text => ParseInt(text, min, max), $"a whole number from {min} to {max}");
 
     private HostList ReadHosts()
     {
-        if (_given[SettingsTable.Hosts] is not { } given)
+        if (_values[SettingsTable.Hosts] is not { } given)
             return HostList.None;
         if (HostList.Parse(given.Text) is { } hosts)
             return hosts;
@@ -141,12 +141,12 @@ internal sealed class SettingsReader
         return HostList.None;
     }
 
-    private string? Secret(Setting setting)
+    private string? ReadSecret(Setting setting)
     {
-        if (_given[setting] is not { } given)
+        if (_values[setting] is not { } given)
             return null;
-        if (given.Text.Length < ShortestSecret)
-            _problems.Add($"{given.Source} has {given.Text.Length} characters; allowed: at least {ShortestSecret}");
+        if (given.Text.Length < MinSecretLength)
+            _problems.Add($"{given.Source} has {given.Text.Length} characters; allowed: at least {MinSecretLength}");
         // HTTP headers drop surrounding whitespace, so no client could send such a token.
         else if (given.Text != given.Text.Trim())
             _problems.Add($"{given.Source} has leading or trailing whitespace; remove it");
@@ -156,7 +156,7 @@ internal sealed class SettingsReader
     private T? Parse<T>(Setting setting, Func<string, T?> parse, string allowed)
         where T : struct
     {
-        if (_given[setting] is not { } given)
+        if (_values[setting] is not { } given)
             return null;
         if (parse(given.Text) is { } value)
             return value;
@@ -164,10 +164,10 @@ internal sealed class SettingsReader
         return null;
     }
 
-    private static int? Number(string text, int from, int to) =>
-        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= from && number <= to
+    private static int? ParseInt(string text, int min, int max) =>
+        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max
             ? number
             : null;
 
-    private static bool? Truth(string text) => bool.TryParse(text, out var value) ? value : null;
+    private static bool? ParseBool(string text) => bool.TryParse(text, out var value) ? value : null;
 }

@@ -53,7 +53,7 @@ internal static class SettingsTable
 
     public static readonly Setting AdminToken = new(null, "ELECTION_ADMIN_TOKEN", "",
         "enables the HTTP endpoints for failover tests, at least 16 characters")
-    { Secret = true };
+    { IsSecret = true };
 
     public static readonly IReadOnlyList<Setting> All =
     [
@@ -66,5 +66,5 @@ internal static class SettingsTable
     /// <summary>Returns the text that <c>--help</c> prints.</summary>
     public static string Help() =>
         "Runs one node of an election. Flags override environment variables, which override appsettings.json.\n\n" +
-        Setting.Lines(All) + "\n\nDurations: 500ms, 15s, 1m or hh:mm:ss.\n";
+        Setting.FormatHelp(All) + "\n\nDurations: 500ms, 15s, 1m or hh:mm:ss.\n";
 }

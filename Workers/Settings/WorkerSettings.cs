@@ -18,14 +18,14 @@ internal sealed class WorkerSettings
     /// <summary>
     /// The lease duration setting as the user spelled it, for the error message if a server rejects it.
     /// </summary>
-    public required string LeaseDurationAsGiven { get; init; }
+    public required string LeaseDurationDescription { get; init; }
 
     public TimeSpan NodeTimeout => Election.NodeTimeout ?? Election.LeaseDuration * 3;
 
     public required bool StatusLine { get; init; }
 
     /// <summary>Whether to use colors: the output is a terminal and NO_COLOR is not set.</summary>
-    public required bool Colours { get; init; }
+    public required bool UseColors { get; init; }
 
     /// <summary>The URLs to listen on, separated by <c>;</c>. Port 0 selects a free port.</summary>
     public required string Urls { get; set; }
@@ -46,7 +46,7 @@ internal sealed class WorkerSettings
     public bool ClaimsPeer { get; init; }
 
     /// <summary>Whether the listen URLs were configured explicitly.</summary>
-    public bool UrlsGiven { get; init; }
+    public bool HasExplicitUrls { get; init; }
 
     /// <summary>The token that authorizes failover tests, or null if they are disabled.</summary>
     public string? AdminToken { get; init; }
@@ -63,7 +63,7 @@ internal sealed class WorkerSettings
         options.RetryPeriod = Election.RetryPeriod;
         options.NodeTimeout = Election.NodeTimeout;
         options.Observer = Election.Observer;
-        options.ReplacesDeadAtOnce = Election.ReplacesDeadAtOnce;
+        options.FailoverOnProcessExit = Election.FailoverOnProcessExit;
         options.FailoverOnDisconnect = Election.FailoverOnDisconnect;
     }
 }

@@ -14,7 +14,7 @@ internal sealed class QuorumConnections(QuorumStore peer) : IHostedLifecycleServ
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => peer.CloseLinesAsync();
+    public Task StoppingAsync(CancellationToken cancellationToken) => peer.CloseConnectionsAsync();
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

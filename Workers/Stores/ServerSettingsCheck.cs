@@ -26,9 +26,9 @@ internal sealed class ServerSettingsCheck(WorkerSettings settings, IHostApplicat
         _hasBeenLeader |= exception is null;
         if (_hasBeenLeader || exception is not StoreUnavailableException error)
             return;
-        if (!error.LeaseIsTooShort && !error.RightIsMissing)
+        if (!error.LeaseIsTooShort && !error.IsPermissionDenied)
             return;
-        _error = error.LeaseIsTooShort ? $"{settings.LeaseDurationAsGiven}: {error.Message}" : error.Message;
+        _error = error.LeaseIsTooShort ? $"{settings.LeaseDurationDescription}: {error.Message}" : error.Message;
         lifetime.StopApplication();
     }
 }

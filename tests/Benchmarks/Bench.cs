@@ -8,26 +8,26 @@ namespace AspireElection.Benchmarks;
 /// <summary>Runs the benchmark parts in sequence. Earlier results are kept if a later part fails.</summary>
 internal sealed class Bench(Options options, CancellationToken stop)
 {
-    private readonly DateTimeOffset _began = DateTimeOffset.UtcNow;
+    private readonly DateTimeOffset _startedAt = DateTimeOffset.UtcNow;
     private readonly double _loadBefore = MachineFacts.Load();
     private readonly IReadOnlyList<IPart> _parts =
     [
-        .. Catalogue.All.Where(p => options.Only.Count > 0 ? options.Only.Contains(p.Name) : p.IsQuick || !options.Quick),
+        .. Catalog.All.Where(p => options.Only.Count > 0 ? options.Only.Contains(p.Name) : p.IsQuick || !options.Quick),
     ];
 
     public async Task<int> RunAsync()
     {
         await using var servers = new Servers();
-        var run = await MeasureAsync(_parts, servers, again: false);
-        var findings = await FindingsAsync(run, servers);
+        var run = await MeasureAsync(_parts, servers, isRetry: false);
+        var findings = await CollectFindingsAsync(run, servers);
         Write(findings);
-        Console.WriteLine(Sheet.Page(findings));
+        Console.WriteLine(RunReport.Page(findings));
         if (!options.Quick && options.Only.Count == 0)
             Console.WriteLine(FiguresTable.Of(findings).Text);
-        var worse = options.Quick && !stop.IsCancellationRequested ? await CompareAsync(findings, servers) : [];
-        foreach (var broken in run.Broken.Concat(worse))
-            Console.Error.WriteLine($"FAILED: {broken}");
-        return run.Broken.Count + worse.Count == 0 && !stop.IsCancellationRequested ? 0 : 1;
+        var regressions = options.Quick && !stop.IsCancellationRequested ? await CompareAsync(findings, servers) : [];
+        foreach (var failure in run.Failures.Concat(regressions))
+            Console.Error.WriteLine($"FAILED: {failure}");
+        return run.Failures.Count + regressions.Count == 0 && !stop.IsCancellationRequested ? 0 : 1;
     }
 
     /// <summary>
@@ -36,90 +36,90 @@ internal sealed class Bench(Options options, CancellationToken stop)
     /// </summary>
     private async Task<IReadOnlyList<string>> CompareAsync(Findings findings, Servers servers)
     {
-        const int mostTries = 3;
+        const int maxAttempts = 3;
         var committed = Committed.Read(Folders.CommittedFile).Quick?.Ratios ?? new Dictionary<string, double>();
         if (options.Only.Count > 0)
             committed = committed.Where(c => findings.Ratios.ContainsKey(c.Key)).ToDictionary();
         var measured = new List<IReadOnlyDictionary<string, double>> { findings.Ratios };
         var compared = Comparison.Of(committed, measured);
-        while (compared.Any(c => c.IsWorse) && measured.Count < mostTries && !stop.IsCancellationRequested)
+        while (compared.Any(c => c.IsWorse) && measured.Count < maxAttempts && !stop.IsCancellationRequested)
         {
-            var suspects = Suspects(compared, findings.Rows);
-            Progress.Tell($"Measuring again, because a ratio was worse than the committed one: {string.Join(", ", suspects.Select(p => p.Name))}");
-            measured.Add((await FindingsAsync(await MeasureAsync(suspects, servers, again: true), servers)).Ratios);
+            var regressedParts = FindRegressedParts(compared, findings.Rows);
+            Progress.WriteLine($"Measuring again, because a ratio was worse than the committed one: {string.Join(", ", regressedParts.Select(p => p.Name))}");
+            measured.Add((await CollectFindingsAsync(await MeasureAsync(regressedParts, servers, isRetry: true), servers)).Ratios);
             compared = Comparison.Of(committed, measured);
         }
 
         Console.WriteLine($"\n{Comparison.Table(compared)}");
-        return [.. compared.Where(c => c.IsWorse).Select(c => c.Complaint)];
+        return [.. compared.Where(c => c.IsWorse).Select(c => c.RegressionMessage)];
     }
 
     /// <summary>Returns the parts that measured a regressed figure or its baseline.</summary>
-    private List<IPart> Suspects(IReadOnlyList<Comparison> compared, IReadOnlyList<Row> rows)
+    private List<IPart> FindRegressedParts(IReadOnlyList<Comparison> compared, IReadOnlyList<Row> rows)
     {
-        var worse = rows.Where(r => compared.Any(c => c.IsWorse && c.Figure == r.Figure)).ToList();
-        var names = worse.Select(r => r.Part).Concat(rows.Where(r => worse.Any(w => w.Peer == r.Figure)).Select(r => r.Part)).ToHashSet();
+        var regressions = rows.Where(r => compared.Any(c => c.IsWorse && c.Figure == r.Figure)).ToList();
+        var names = regressions.Select(r => r.Part).Concat(rows.Where(r => regressions.Any(w => w.Peer == r.Figure)).Select(r => r.Part)).ToHashSet();
         return [.. _parts.Where(p => names.Contains(p.Name))];
     }
 
-    private async Task<Run> MeasureAsync(IReadOnlyList<IPart> parts, Servers servers, bool again)
+    private async Task<Run> MeasureAsync(IReadOnlyList<IPart> parts, Servers servers, bool isRetry)
     {
         var run = new Run(options.Quick, options.Rounds, servers, stop);
         for (var i = 0; i < parts.Count && !stop.IsCancellationRequested; i++)
         {
-            Progress.Begin(parts[i].Name, parts[i].Estimate(run), parts.Skip(i + 1).Aggregate(TimeSpan.Zero, (sum, p) => sum + p.Estimate(run)));
+            Progress.StartPart(parts[i].Name, parts[i].Estimate(run), parts.Skip(i + 1).Aggregate(TimeSpan.Zero, (sum, p) => sum + p.Estimate(run)));
             await MeasureAsync(parts[i], run);
             // Save the results after each part, in case a later part fails.
-            if (!options.Quick && !again)
-                Write(await FindingsAsync(run, servers));
+            if (!options.Quick && !isRetry)
+                Write(await CollectFindingsAsync(run, servers));
         }
 
         return run;
     }
 
-    private async Task MeasureAsync(IPart part, Run run, bool again = false)
+    private async Task MeasureAsync(IPart part, Run run, bool isRetry = false)
     {
-        var beganAt = Stopwatch.GetTimestamp();
-        run.Begin(part.Name);
+        var startedAt = Stopwatch.GetTimestamp();
+        run.StartPart(part.Name);
         try
         {
             await part.MeasureAsync(run);
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
-            run.CannotMeasure(part.Name, "the run was canceled");
+            run.ReportNotMeasured(part.Name, "the run was canceled");
         }
-        catch (Exception exception) when (options.Quick && !again)
+        catch (Exception exception) when (options.Quick && !isRetry)
         {
-            run.Tell($"retrying, because the first attempt failed: {exception.GetType().Name}: {exception.Message}");
-            await MeasureAsync(part, run, again: true);
+            run.ReportWarning($"retrying, because the first attempt failed: {exception.GetType().Name}: {exception.Message}");
+            await MeasureAsync(part, run, isRetry: true);
             return;
         }
         catch (Exception exception)
         {
-            run.Breaks($"the measurement did not complete: {exception.GetType().Name}: {exception.Message}");
+            run.ReportFailure($"the measurement did not complete: {exception.GetType().Name}: {exception.Message}");
         }
 
-        Progress.Tell(string.Create(CultureInfo.InvariantCulture, $"{part.Name}: {Stopwatch.GetElapsedTime(beganAt).TotalSeconds:0} s"));
+        Progress.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{part.Name}: {Stopwatch.GetElapsedTime(startedAt).TotalSeconds:0} s"));
     }
 
-    private async Task<Findings> FindingsAsync(Run run, Servers servers) => new(
+    private async Task<Findings> CollectFindingsAsync(Run run, Servers servers) => new(
         options.Quick,
         options.Rounds,
-        _began,
-        Math.Round((DateTimeOffset.UtcNow - _began).TotalSeconds),
+        _startedAt,
+        Math.Round((DateTimeOffset.UtcNow - _startedAt).TotalSeconds),
         MachineFacts.Of(await servers.VersionsAsync(), _loadBefore),
         Row.Of(run.Figures),
         run.NotMeasured,
-        run.Broken,
-        run.Told);
+        run.Failures,
+        run.Warnings);
 
     private void Write(Findings findings)
     {
         var path = options.Only.Count > 0 ? Folders.Partial : options.Quick ? Folders.Quick : Folders.Full;
-        File.WriteAllText($"{path}.md", Sheet.Page(findings));
+        File.WriteAllText($"{path}.md", RunReport.Page(findings));
         if (options.Quick && options.Only.Count == 0)
-            Committed.WriteFile($"{path}.json", QuickHistory.After(Committed.ReadFile<QuickHistory>($"{path}.json"), findings, findings.Ratios));
+            Committed.WriteFile($"{path}.json", QuickHistory.Append(Committed.ReadFile<QuickHistory>($"{path}.json"), findings, findings.Ratios));
         else
             Committed.WriteFile($"{path}.json", findings);
     }

@@ -8,7 +8,7 @@ internal static class Folders
     /// <summary>The results under version control, which a quick run is compared with.</summary>
     public static string CommittedFile => Path.Combine(Root, "tests", "Benchmarks", "committed.json");
 
-    public static string CommittedPage => Path.Combine(Root, "docs", "figures.md");
+    public static string CommittedPage => Path.Combine(Root, "docs", "benchmarks.md");
 
     /// <summary>
     /// The results of the last full run, without a file extension. A partial run does not replace them.

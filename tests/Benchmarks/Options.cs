@@ -12,7 +12,7 @@ namespace AspireElection.Benchmarks;
 /// <param name="CommitTable">Whether to copy the last full and quick results to the docs instead of measuring.</param>
 internal sealed record Options(bool Quick, int Rounds, IReadOnlyList<string> Only, bool List, bool CommitTable)
 {
-    private const int MostRounds = 10_000;
+    private const int MaxRounds = 10_000;
 
     /// <summary>
     /// Parses the arguments. Throws a <see cref="FormatException"/> with a one-line message if one is invalid.
@@ -22,16 +22,16 @@ internal sealed record Options(bool Quick, int Rounds, IReadOnlyList<string> Onl
         var (quick, list, commit) = (false, false, false);
         int? rounds = null;
         var only = new List<string>();
-        var left = new Queue<string>(arguments);
-        while (left.TryDequeue(out var flag))
+        var remaining = new Queue<string>(arguments);
+        while (remaining.TryDequeue(out var flag))
         {
             switch (flag)
             {
                 case "--quick": quick = true; break;
                 case "--list": list = true; break;
                 case "--commit-table": commit = true; break;
-                case "--rounds": rounds = Count(Value(flag, left)); break;
-                case "--only": only.Add(Known(Value(flag, left), parts)); break;
+                case "--rounds": rounds = ParseRounds(ReadValue(flag, remaining)); break;
+                case "--only": only.Add(ValidatePart(ReadValue(flag, remaining), parts)); break;
                 default: throw new FormatException($"Unknown flag {flag}; see ./run bench --help");
             }
         }
@@ -39,14 +39,14 @@ internal sealed record Options(bool Quick, int Rounds, IReadOnlyList<string> Onl
         return new Options(quick, rounds ?? (quick ? 20 : 100), only, list, commit);
     }
 
-    private static string Value(string flag, Queue<string> left) =>
-        left.TryDequeue(out var value) && value.Length > 0 ? value : throw new FormatException($"{flag} needs a value; see ./run bench --help");
+    private static string ReadValue(string flag, Queue<string> remaining) =>
+        remaining.TryDequeue(out var value) && value.Length > 0 ? value : throw new FormatException($"{flag} needs a value; see ./run bench --help");
 
-    private static int Count(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= MostRounds
+    private static int ParseRounds(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= MaxRounds
             ? count
-            : throw new FormatException($"--rounds must be a number from 1 to {MostRounds}, not '{text}'");
+            : throw new FormatException($"--rounds must be a number from 1 to {MaxRounds}, not '{text}'");
 
-    private static string Known(string part, IReadOnlyList<string> parts) =>
+    private static string ValidatePart(string part, IReadOnlyList<string> parts) =>
         parts.Contains(part) ? part : throw new FormatException($"--only: unknown part '{part}'; allowed: {string.Join(", ", parts)}");
 }

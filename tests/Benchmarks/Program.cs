@@ -7,10 +7,10 @@ using AspireElection.Benchmarks.Report;
 // The benchmark starts itself as a child process with these commands.
 switch (args)
 {
-    case [ContenderCommand.Word, .. var rest]:
+    case [ContenderCommand.CommandName, .. var rest]:
         ContenderCommand.Run(rest);
         return 0;
-    case [EmptyWebApplication.Word]:
+    case [EmptyWebApplication.CommandName]:
         EmptyWebApplication.Run();
         return 0;
 }
@@ -18,26 +18,26 @@ switch (args)
 Options options;
 try
 {
-    options = Options.Parse(args, [.. Catalogue.All.Select(p => p.Name)]);
+    options = Options.Parse(args, [.. Catalog.All.Select(p => p.Name)]);
     if (options.CommitTable)
         return CommitTable.Copy(options.Only);
 }
-catch (FormatException wrong)
+catch (FormatException exception)
 {
-    Console.Error.WriteLine(wrong.Message);
+    Console.Error.WriteLine(exception.Message);
     return 2;
 }
 
 if (options.List)
-    return Catalogue.Print(options);
+    return Catalog.Print(options);
 
 using var stop = new CancellationTokenSource();
 // The first signal stops the child processes before exiting. A second signal exits immediately.
-using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, EndInOrder);
-using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, EndInOrder);
+using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, StopGracefully);
+using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, StopGracefully);
 return await new Bench(options, stop.Token).RunAsync();
 
-void EndInOrder(PosixSignalContext signal)
+void StopGracefully(PosixSignalContext signal)
 {
     signal.Cancel = !stop.IsCancellationRequested;
     stop.Cancel();

@@ -8,8 +8,8 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
     private readonly Lock _gate = new();
     private readonly List<Figure> _figures = [];
     private readonly List<NotMeasured> _notMeasured = [];
-    private readonly List<string> _broken = [];
-    private readonly List<string> _told = [];
+    private readonly List<string> _failures = [];
+    private readonly List<string> _warnings = [];
     private string _part = string.Empty;
 
     /// <summary>
@@ -31,19 +31,19 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
     public IReadOnlyList<NotMeasured> NotMeasured => _notMeasured;
 
     /// <summary>The invariant violations and failed parts. Any entry makes the run exit with code 1.</summary>
-    public IReadOnlyList<string> Broken => _broken;
+    public IReadOnlyList<string> Failures => _failures;
 
     /// <summary>The warnings, such as failed rounds.</summary>
-    public IReadOnlyList<string> Told => _told;
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Attributes all subsequent results to the given part.</summary>
-    public void Begin(string part) => _part = part;
+    public void StartPart(string part) => _part = part;
 
     public void Add(Figure figure)
     {
         if (figure.Values.Count == 0)
         {
-            CannotMeasure(figure.Name, figure.Failed == 0 ? "no rounds ran" : $"all {figure.Failed} rounds failed");
+            ReportNotMeasured(figure.Name, figure.Failed == 0 ? "no rounds ran" : $"all {figure.Failed} rounds failed");
             return;
         }
 
@@ -66,33 +66,33 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
         }
         catch (Exception exception) when (!Stop.IsCancellationRequested)
         {
-            CannotMeasure(name, "the measurement failed");
-            Breaks($"{name}: {exception.Message}");
+            ReportNotMeasured(name, "the measurement failed");
+            ReportFailure($"{name}: {exception.Message}");
         }
     }
 
     /// <summary>Records that something cannot be measured here, such as an unavailable alternative, and why.</summary>
-    public void CannotMeasure(string name, string why)
+    public void ReportNotMeasured(string name, string reason)
     {
         lock (_gate)
-            _notMeasured.Add(new NotMeasured(_part, name, why));
+            _notMeasured.Add(new NotMeasured(_part, name, reason));
     }
 
     /// <summary>
     /// Records a problem that fails the run, such as two leaders or a part that could not be measured.
     /// </summary>
-    public void Breaks(string what)
+    public void ReportFailure(string message)
     {
         lock (_gate)
-            _broken.Add($"{_part}: {what}");
-        Progress.Tell($"FAILED: {_part}: {what}");
+            _failures.Add($"{_part}: {message}");
+        Progress.WriteLine($"FAILED: {_part}: {message}");
     }
 
     /// <summary>Records a problem that does not fail the run, such as a failed round.</summary>
-    public void Tell(string what)
+    public void ReportWarning(string message)
     {
         lock (_gate)
-            _told.Add($"{_part}: {what}");
-        Progress.Tell($"{_part}: {what}");
+            _warnings.Add($"{_part}: {message}");
+        Progress.WriteLine($"{_part}: {message}");
     }
 }

@@ -16,18 +16,18 @@ internal sealed class Servers : IAsyncDisposable
     private Task<EtcdServer>? _etcd;
     private Task<KubernetesServer>? _kubernetes;
 
-    public Task<RedisServer> RedisAsync() => Once(ref _redis, () => new RedisServer());
+    public Task<RedisServer> RedisAsync() => StartOnce(ref _redis, () => new RedisServer());
 
     /// <summary>Returns the PostgreSQL server, which accepts 300 connections.</summary>
-    public Task<PostgresServer> PostgresAsync() => Once(ref _postgres, () => new PostgresServer());
+    public Task<PostgresServer> PostgresAsync() => StartOnce(ref _postgres, () => new PostgresServer());
 
     /// <summary>
     /// Returns the etcd server. It uses the default timeouts, so the minimum lease duration is two seconds.
     /// </summary>
-    public Task<EtcdServer> EtcdAsync() => Once(ref _etcd, EtcdServer.WithUsualTimes);
+    public Task<EtcdServer> EtcdAsync() => StartOnce(ref _etcd, EtcdServer.WithDefaultTiming);
 
     /// <summary>Returns a Kubernetes API server that runs without a cluster.</summary>
-    public Task<KubernetesServer> KubernetesAsync() => _kubernetes ??= StartedKubernetesAsync();
+    public Task<KubernetesServer> KubernetesAsync() => _kubernetes ??= StartKubernetesAsync();
 
     /// <summary>
     /// Writes a kubeconfig file that reaches the API server through the given port, and returns its path.
@@ -59,8 +59,8 @@ internal sealed class Servers : IAsyncDisposable
         if (_etcd is { IsCompletedSuccessfully: true })
         {
             using var http = new HttpClient();
-            using var answer = JsonDocument.Parse(await http.GetStringAsync($"{(await _etcd).ConnectionString}/version"));
-            versions["etcd"] = answer.RootElement.GetProperty("etcdserver").GetString()!;
+            using var response = JsonDocument.Parse(await http.GetStringAsync($"{(await _etcd).ConnectionString}/version"));
+            versions["etcd"] = response.RootElement.GetProperty("etcdserver").GetString()!;
         }
 
         return versions;
@@ -74,7 +74,7 @@ internal sealed class Servers : IAsyncDisposable
             _folder.Value.Delete(recursive: true);
     }
 
-    private async Task<KubernetesServer> StartedKubernetesAsync()
+    private async Task<KubernetesServer> StartKubernetesAsync()
     {
         var server = new KubernetesServer();
         _started.Add(server);
@@ -83,14 +83,14 @@ internal sealed class Servers : IAsyncDisposable
     }
 
     /// <summary>Starts a server once, even if concurrent measurements request it at the same time.</summary>
-    private Task<T> Once<T>(ref Task<T>? started, Func<T> make)
+    private Task<T> StartOnce<T>(ref Task<T>? started, Func<T> create)
         where T : RealServer
     {
         lock (_gate)
-            return started ??= StartedAsync(make());
+            return started ??= StartAsync(create());
     }
 
-    private async Task<T> StartedAsync<T>(T server)
+    private async Task<T> StartAsync<T>(T server)
         where T : RealServer
     {
         _started.Add(server);

@@ -17,7 +17,7 @@ public sealed class AspireDashboardTests(AspireRun run)
         foreach (var name in new[] { "worker-1", "worker-2", "worker-3" })
         {
             // The leader is queried on every attempt, because it can change on a busy machine.
-            await Wait.UntilAsync<string>($"the role of {name}", AspireRun.Limit, async () =>
+            await Wait.UntilAsync<string>($"the role of {name}", AspireRun.WaitTimeout, async () =>
             {
                 var shown = await RowOf(page, name).InnerTextAsync();
                 var leader = (await run.ElectionAsync()).Leader!;
@@ -32,7 +32,7 @@ public sealed class AspireDashboardTests(AspireRun run)
         await AspireRun.Expect(page.GetByText("leader, term").First).ToBeVisibleAsync();
         if (!Screenshot.IsWanted) return;
         await AspireRun.Expect(page.GetByRole(AriaRole.Columnheader, new() { Name = "Source" })).ToBeHiddenAsync();
-        await AspireRun.TakePictureAsync(page, "aspire-resources", width: 674, height: 460);
+        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 674, height: 460);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class AspireDashboardTests(AspireRun run)
         await trace.GetByText("worker: hand-over").ClickAsync();
         await AspireRun.Expect(page.GetByText("campaign").First).ToBeVisibleAsync();
         await page.SetViewportSizeAsync(900, 340);
-        await AspireRun.TakePictureAsync(page, "aspire-traces", width: 900, height: 340);
+        await AspireRun.TakeScreenshotAsync(page, "aspire-traces", width: 900, height: 340);
 
         await page.GotoAsync(run.AddressOf("/traces"));
         await page.GetByRole(AriaRole.Searchbox).First.FillAsync("HttpRequestIn");
@@ -88,7 +88,7 @@ public sealed class AspireDashboardTests(AspireRun run)
 
         // The page is reloaded on every attempt: Aspire ignores an instrument that it has not received yet, and its
         // table can stay in the loading state indefinitely.
-        await Wait.UntilAsync<string>("the term among the metrics", 2 * AspireRun.Limit, async () =>
+        await Wait.UntilAsync<string>("the term among the metrics", 2 * AspireRun.WaitTimeout, async () =>
         {
             var leader = (await run.ElectionAsync()).Leader!;
             var term = leader.Term.ToString(CultureInfo.InvariantCulture);

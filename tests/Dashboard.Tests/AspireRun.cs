@@ -9,7 +9,7 @@ namespace AspireElection.Dashboard.Tests;
 /// </summary>
 public sealed class AspireRun : IAsyncLifetime
 {
-    internal static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    internal static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly HttpClient http = new() { Timeout = TimeSpan.FromSeconds(5) };
     private AppHostProcess? host;
     private Chromium? chromium;
@@ -42,7 +42,7 @@ public sealed class AspireRun : IAsyncLifetime
                 },
                 args);
             context = await chromium.NewContextAsync(new BrowserNewContextOptions { ViewportSize = new ViewportSize { Width = 1280, Height = 800 } });
-            context.SetDefaultTimeout((float)Limit.TotalMilliseconds);
+            context.SetDefaultTimeout((float)WaitTimeout.TotalMilliseconds);
             Link = new Uri(await host.AddressAsync("aspire"));
             dashboard = new Uri(Link.GetLeftPart(UriPartial.Authority));
             worker = new Uri(await host.AddressAsync("worker"));
@@ -71,7 +71,7 @@ public sealed class AspireRun : IAsyncLifetime
 
     /// <summary>Waits until the election has three members and a leader, and returns a worker's view of it.</summary>
     internal Task<ElectionView> ElectionAsync(long afterTerm = 0) =>
-        Wait.UntilAsync<ElectionView>("three members and a leader", Limit, async () =>
+        Wait.UntilAsync<ElectionView>("three members and a leader", WaitTimeout, async () =>
         {
             if (skip is not null) throw skip;
             var view = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(worker, "/election")))![0];
@@ -79,16 +79,16 @@ public sealed class AspireRun : IAsyncLifetime
         });
 
     /// <summary>Takes a screenshot for the docs, hiding Aspire's warnings about this machine.</summary>
-    internal static async Task TakePictureAsync(IPage page, string name, int width, int height)
+    internal static async Task TakeScreenshotAsync(IPage page, string name, int width, int height)
     {
-        if (!Screenshot.IsWanted) return;
+        if (!Screenshot.IsRequested) return;
         await page.AddStyleTagAsync(new() { Content = ".messagebar-container { display: none !important }" });
         await Screenshot.TakeAsync(page, name, height, width);
     }
 
     internal static ILocatorAssertions Expect(ILocator locator)
     {
-        Assertions.SetDefaultExpectTimeout((float)Limit.TotalMilliseconds);
+        Assertions.SetDefaultExpectTimeout((float)WaitTimeout.TotalMilliseconds);
         return Assertions.Expect(locator);
     }
 

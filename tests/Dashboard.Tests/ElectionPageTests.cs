@@ -17,13 +17,13 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         for (var i = 0; i < 5; i++)
         {
             await page.Page.ReloadAsync();
-            times.Add(await page.AskAsync<double>("performance.getEntriesByType('navigation')[0].loadEventEnd"));
+            times.Add(await page.EvaluateAsync<double>("performance.getEntriesByType('navigation')[0].loadEventEnd"));
         }
 
         output.WriteLine($"{run.Store}: loaded in {string.Join(", ", times.Select(t => $"{t:0}"))} ms");
         // The fastest of five loads is used, because a load on a busy machine does not measure the page.
         Assert.InRange(times.Min(), 1, s_second.TotalMilliseconds);
-        page.AssertNothingWentWrong();
+        page.AssertNoBrowserErrors();
     }
 
     [Fact]
@@ -32,10 +32,10 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenAsync();
 
-        var shown = await page.UntilShowsAsync("the leader and its term", s => s.Leader == leader.NodeId && s.Term == leader.Term);
+        var shown = await page.WaitForCurrentStateAsync("the leader and its term", s => s.Leader == leader.NodeId && s.Term == leader.Term);
         Assert.Contains(leader.NodeId, shown.Sentence, StringComparison.Ordinal);
         Assert.Contains(leader.NodeId, await page.Page.TitleAsync(), StringComparison.Ordinal);
-        page.AssertNothingWentWrong();
+        page.AssertNoBrowserErrors();
     }
 
     [Fact]
@@ -47,29 +47,29 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
 
         Assert.Equal(0, await KillButton(page).CountAsync());
         await KillButton(admin).ClickAsync();
-        var shown = await page.UntilShownAsync("the next leader", s => s.Term > before.Term);
-        var gap = await page.UntilShownAsync(
-            $"the leaderless time before term {shown.Term}", s => s.Term == shown.Term && s.Transition.Contains($"term …{shown.Term % 10_000:0000}", StringComparison.Ordinal) && TellsGap(s));
+        var shown = await page.WaitForRecordedStateAsync("the next leader", s => s.Term > before.Term);
+        var gap = await page.WaitForRecordedStateAsync(
+            $"the leaderless time before term {shown.Term}", s => s.Term == shown.Term && s.Transition.Contains($"term …{shown.Term % 10_000:0000}", StringComparison.Ordinal) && ShowsGap(s));
         var after = (await run.AgreeAsync(afterTerm: before.Term)).Single(v => v.IsLeader);
 
         Assert.Equal((after.NodeId, after.Term), (shown.Leader, shown.Term));
         Assert.NotEqual(before.NodeId, after.NodeId);
         Assert.Contains(before.NodeId, gap.Transition, StringComparison.Ordinal);
-        var late = shown.When - after.Leader!.Since;
-        var told = gap.When - after.Leader.Since;
-        output.WriteLine($"{run.Store}: the new leader was shown {late.TotalMilliseconds:0} ms after its term began, the gap after {told.TotalMilliseconds:0} ms: {gap.Transition}");
+        var leaderDelay = shown.When - after.Leader!.Since;
+        var gapDelay = gap.When - after.Leader.Since;
+        output.WriteLine($"{run.Store}: the new leader was shown {leaderDelay.TotalMilliseconds:0} ms after its term began, the gap after {gapDelay.TotalMilliseconds:0} ms: {gap.Transition}");
         if (TimingBounds.Enforced)
         {
-            Assert.True(late < Bound, $"the new leader was shown {late.TotalMilliseconds:0} ms after its term began, but the limit is {Bound.TotalMilliseconds:0} ms");
-            Assert.True(told < Bound, $"the gap was shown {told.TotalMilliseconds:0} ms after the term began, but the limit is {Bound.TotalMilliseconds:0} ms");
+            Assert.True(leaderDelay < MaxDelay, $"the new leader was shown {leaderDelay.TotalMilliseconds:0} ms after its term began, but the limit is {MaxDelay.TotalMilliseconds:0} ms");
+            Assert.True(gapDelay < MaxDelay, $"the gap was shown {gapDelay.TotalMilliseconds:0} ms after the term began, but the limit is {MaxDelay.TotalMilliseconds:0} ms");
         }
 
-        var drill = await admin.UntilShowsAsync("the result of the drill", s => s.Drill.Contains($"became leader in term …{after.Term % 10_000:0000}", StringComparison.Ordinal));
+        var drill = await admin.WaitForCurrentStateAsync("the result of the drill", s => s.Drill.Contains($"became leader in term …{after.Term % 10_000:0000}", StringComparison.Ordinal));
         output.WriteLine($"{run.Store}: {drill.Drill}");
         Assert.Contains(before.NodeId, drill.Drill, StringComparison.Ordinal);
-        page.AssertNothingWentWrong();
-        admin.AssertNothingWentWrong();
-        if (!Screenshot.IsWanted || run.Store != "redis") return;
+        page.AssertNoBrowserErrors();
+        admin.AssertNoBrowserErrors();
+        if (!Screenshot.IsRequested || run.Store != "redis") return;
         await TakeScreenshotAsync(admin, after.Term);
     }
 
@@ -90,19 +90,19 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
     /// <summary>
     /// One second, scaled by the load per core. The new leader also needs CPU time before there is anything to show.
     /// </summary>
-    private static TimeSpan Bound => s_second * Math.Max(1, BusyOnes() / Environment.ProcessorCount);
+    private static TimeSpan MaxDelay => s_second * Math.Max(1, LoadAverage() / Environment.ProcessorCount);
 
     /// <summary>The one-minute load average of this machine.</summary>
-    private static double BusyOnes() =>
+    private static double LoadAverage() =>
         double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture);
 
     private static ILocator KillButton(ElectionPage page) => page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" });
 
     /// <summary>Whether the newest transition includes its gap, as in "node-2 took over after 1.9 s".</summary>
-    private static bool TellsGap(Shown shown) => GapInWords().IsMatch(shown.Transition);
+    private static bool ShowsGap(PageState shown) => GapPattern().IsMatch(shown.Transition);
 
     [GeneratedRegex(@" took over after [0-9.a-z ]+ m?s")]
-    private static partial Regex GapInWords();
+    private static partial Regex GapPattern();
 
     [Fact]
     public async Task Page_reports_a_store_outage_and_the_recovery()
@@ -110,14 +110,14 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         await using var page = await run.OpenSettledAsync();
 
         await run.CommandServerAsync(KnownResourceCommands.StopCommand);
-        var away = await page.UntilShownAsync("the store is unavailable", s => s.Condition == "unreachable");
-        Assert.Contains(run.Store, away.Sentence, StringComparison.Ordinal);
+        var outage = await page.WaitForRecordedStateAsync("the store is unavailable", s => s.Condition == "unreachable");
+        Assert.Contains(run.Store, outage.Sentence, StringComparison.Ordinal);
         await run.CommandServerAsync(KnownResourceCommands.StartCommand);
-        var back = await page.UntilShownAsync(
-            "there is a leader again", s => s.Leader is not ("" or "none") && s.Condition is "fine" or "attention", since: away.When);
+        var recovery = await page.WaitForRecordedStateAsync(
+            "there is a leader again", s => s.Leader is not ("" or "none") && s.Condition is "fine" or "attention", since: outage.When);
 
-        output.WriteLine($"{run.Store}: unavailable from {away.When:HH:mm:ss.fff} to {back.When:HH:mm:ss.fff}");
-        page.AssertNothingWentWrong();
+        output.WriteLine($"{run.Store}: unavailable from {outage.When:HH:mm:ss.fff} to {recovery.When:HH:mm:ss.fff}");
+        page.AssertNoBrowserErrors();
     }
 }
 

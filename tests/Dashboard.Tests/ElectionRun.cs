@@ -35,8 +35,8 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     {
         using var http = new HttpClient();
         using var form = new FormUrlEncodedContent([new("key", Key)]);
-        using var answer = await http.PostAsync(new Uri(Page, "/admin"), form);
-        return new Uri(LinkInPage().Match(await answer.Content.ReadAsStringAsync()).Value);
+        using var response = await http.PostAsync(new Uri(Page, "/admin"), form);
+        return new Uri(LinkInPage().Match(await response.Content.ReadAsStringAsync()).Value);
     }
 
     public async ValueTask InitializeAsync()
@@ -68,10 +68,10 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     /// <summary>
     /// Waits until all three workers agree on the leader, so that a test is unaffected by the previous one.
     /// </summary>
-    internal Task<IReadOnlyList<ElectionView>> AgreeAsync(long afterTerm = 0) => Topology.AgreeAsync(replicas: 3, afterTerm);
+    internal Task<IReadOnlyList<ElectionView>> AgreeAsync(long afterTerm = 0) => Topology.WaitForAgreementAsync(replicas: 3, afterTerm);
 
-    internal Task<ElectionPage> OpenAsync(int width = 1280, ColorScheme scheme = ColorScheme.Light, bool script = true, string? extra = null) =>
-        ElectionPage.OpenAsync(Chromium, Page, width, scheme, script, extra);
+    internal Task<ElectionPage> OpenAsync(int width = 1280, ColorScheme scheme = ColorScheme.Light, bool script = true, string? initScript = null) =>
+        ElectionPage.OpenAsync(Chromium, Page, width, scheme, script, initScript);
 
     /// <summary>
     /// Opens the live page and waits until it shows the leader, all members and, for an admin, the forms.
@@ -79,9 +79,9 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     internal async Task<ElectionPage> OpenSettledAsync(int width = 1280, ColorScheme scheme = ColorScheme.Light, bool admin = true)
     {
         var views = await AgreeAsync();
-        var page = await OpenAsync(width, scheme, extra: admin ? $"if (location.protocol === 'http:') localStorage.setItem('election-admin /', '{Key}');" : null);
+        var page = await OpenAsync(width, scheme, initScript: admin ? $"if (location.protocol === 'http:') localStorage.setItem('election-admin /', '{Key}');" : null);
         if (admin) await AspireRun.Expect(page.Page.Locator(".drills form").First).ToBeVisibleAsync();
-        await page.UntilShowsAsync("the leader and all members are shown", s =>
+        await page.WaitForCurrentStateAsync("the leader and all members are shown", s =>
             s.Leader == views.Single(v => v.IsLeader).NodeId && views.All(v => s.Board.Contains(v.NodeId, StringComparison.Ordinal)));
         return page;
     }
@@ -100,11 +100,11 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     internal async Task SignalAsync(int signal, string replica)
     {
         var started = await Topology.ProcessIdAsync("worker", replica);
-        LinuxProcess.Send([started, .. LinuxProcess.Below(started)], signal);
+        LinuxProcess.Send([started, .. LinuxProcess.GetDescendants(started)], signal);
     }
 
     /// <summary>Returns the store's server process and its children, without the wrapper script.</summary>
-    internal async Task<IReadOnlyList<int>> ServerProcessesAsync() => LinuxProcess.Below(await Topology.ProcessIdAsync(store));
+    internal async Task<IReadOnlyList<int>> ServerProcessesAsync() => LinuxProcess.GetDescendants(await Topology.ProcessIdAsync(store));
 
     [GeneratedRegex("name=\"key\" value=\"([0-9a-f]+)\"")]
     private static partial Regex KeyInForm();

@@ -7,7 +7,7 @@ namespace AspireElection.Dashboard.Tests;
 public sealed class OpenPagesTests(RedisRun run)
 {
     private const int Connections = 6;
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     [Fact, FullTier]
     public async Task Hidden_pages_release_their_connections_so_that_another_page_can_load()
@@ -21,11 +21,11 @@ public sealed class OpenPagesTests(RedisRun run)
             await pages[^1].GotoAsync(run.Page.ToString());
         }
 
-        foreach (var page in pages) await FollowsAsync(page);
+        foreach (var page in pages) await WaitUntilLiveAsync(page);
         foreach (var page in pages) await HideAsync(page, true);
         var another = await first.Page.Context.NewPageAsync();
         await another.GotoAsync(run.Page.ToString());
-        await FollowsAsync(another);
+        await WaitUntilLiveAsync(another);
     }
 
     [Fact, FullTier]
@@ -33,19 +33,19 @@ public sealed class OpenPagesTests(RedisRun run)
     {
         await run.AgreeAsync();
         await using var first = await run.OpenAsync();
-        await FollowsAsync(first.Page);
+        await WaitUntilLiveAsync(first.Page);
         await HideAsync(first.Page, true);
 
         // A hidden page keeps polling, because its title and icon show the status of the election.
-        await UntilAsync("a poll after an idle period", seen => seen.Zip(seen.Skip(1)).Any(s => s.Second.At - s.First.At > 8_000));
+        await UntilAsync("a poll after an idle period", states => states.Zip(states.Skip(1)).Any(s => s.Second.At - s.First.At > 8_000));
         await HideAsync(first.Page, false);
         var shown = DateTimeOffset.UtcNow;
-        await UntilAsync("live updates resume", seen => seen.Where(s => s.When > shown).Take(4).ToList() is { Count: 4 } four && four[3].At - four[0].At < 8_000);
+        await UntilAsync("live updates resume", states => states.Where(s => s.When > shown).Take(4).ToList() is { Count: 4 } four && four[3].At - four[0].At < 8_000);
 
-        Task<string> UntilAsync(string what, Func<Shown[], bool> wanted) => Wait.UntilAsync<string>(what, s_limit, async () =>
+        Task<string> UntilAsync(string what, Func<PageState[], bool> predicate) => Wait.UntilAsync<string>(what, s_timeout, async () =>
         {
-            var seen = await first.AskAsync<Shown[]>("window.states");
-            return (wanted(seen) ? "yes" : null, $"{seen.Length} renderings, the last ones at {string.Join(", ", seen.TakeLast(4).Select(s => s.When.ToString("HH:mm:ss.fff", null)))}");
+            var states = await first.EvaluateAsync<PageState[]>("window.states");
+            return (predicate(states) ? "yes" : null, $"{states.Length} renderings, the last ones at {string.Join(", ", states.TakeLast(4).Select(s => s.When.ToString("HH:mm:ss.fff", null)))}");
         });
     }
 
@@ -53,7 +53,7 @@ public sealed class OpenPagesTests(RedisRun run)
     public async Task Page_over_the_connection_limit_shows_the_error_and_connects_when_a_slot_is_free()
     {
         await run.AgreeAsync();
-        using var http = new HttpClient { Timeout = s_limit };
+        using var http = new HttpClient { Timeout = s_timeout };
         var others = new List<HttpResponseMessage>();
         try
         {
@@ -66,7 +66,7 @@ public sealed class OpenPagesTests(RedisRun run)
             Assert.Equal("? live updates rejected", await page.Page.TitleAsync());
 
             others.ForEach(o => o.Dispose());
-            await FollowsAsync(page.Page);
+            await WaitUntilLiveAsync(page.Page);
             await AspireRun.Expect(page.Page.Locator("#gone")).ToBeHiddenAsync();
         }
         finally
@@ -81,7 +81,7 @@ public sealed class OpenPagesTests(RedisRun run)
         // A page with a fake event source keeps its initial HTML, so the server must already have read the jobs.
         await using var live = await run.OpenSettledAsync(admin: false);
         await AspireRun.Expect(live.Page.Locator("tr[id^='job-']").Nth(2)).ToBeVisibleAsync();
-        await using var page = await run.OpenAsync(extra: Script.SilentStream);
+        await using var page = await run.OpenAsync(initScript: Script.FakeEventSource);
         await page.Page.EvaluateAsync("""
             () => {
               const error = job => `<tr role="row" class="error" id="${job.id.replace("job-", "error-")}">`
@@ -98,12 +98,12 @@ public sealed class OpenPagesTests(RedisRun run)
         foreach (var change in new[] { "recover(board, 0)", "fail(board, 0)", "recover(board, 1)", "board.querySelector('.election-state').insertAdjacentHTML('beforebegin', '<div class=store-error><p>outage</p></div>')", "board.querySelector('.store-error').remove()" })
         {
             await page.Page.EvaluateAsync($"() => render(board => {{ {change}; }})");
-            Assert.Equal("shown, open, in focus", await page.AskAsync<string>(
+            Assert.Equal("shown, open, in focus", await page.EvaluateAsync<string>(
                 "[read.isConnected && 'shown', read.open && 'open', document.activeElement === read.querySelector('summary') && 'in focus'].join(', ')"));
         }
 
         Assert.Equal(2, await page.Page.Locator("tr.error").CountAsync());
-        page.AssertNothingWentWrong();
+        page.AssertNoBrowserErrors();
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class OpenPagesTests(RedisRun run)
         Assert.Empty(await page.Page.Context.CookiesAsync());
     }
 
-    private static Task FollowsAsync(IPage page) => AspireRun.Expect(page.Locator("#link-text")).ToHaveTextAsync("live");
+    private static Task WaitUntilLiveAsync(IPage page) => AspireRun.Expect(page.Locator("#link-text")).ToHaveTextAsync("live");
 
     /// <summary>Simulates a tab switch. The headless browser has no tabs and treats every page as visible.</summary>
     private static async Task HideAsync(IPage page, bool hidden) => await page.EvaluateAsync($$"""

@@ -12,16 +12,16 @@ internal static class FreePorts
     private const int First = 15_000;
     private const int Last = 32_000;
 
-    private static readonly HashSet<int> s_given = [];
+    private static readonly HashSet<int> s_allocated = [];
 
     public static int Next()
     {
-        lock (s_given)
+        lock (s_allocated)
         {
-            while (s_given.Count < Last - First)
+            while (s_allocated.Count < Last - First)
             {
                 var port = Random.Shared.Next(First, Last);
-                if (s_given.Add(port) && IsFree(port))
+                if (s_allocated.Add(port) && IsFree(port))
                     return port;
             }
         }

@@ -5,29 +5,29 @@ namespace AspireElection;
 /// <summary>Polls for conditions that become true asynchronously.</summary>
 internal static class Wait
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
     /// Polls a condition until it is true, and throws <see cref="TimeoutException"/> if that takes too long.
     /// </summary>
-    /// <param name="holds">The condition to poll.</param>
-    /// <param name="what">Describes the condition in the failure message.</param>
-    /// <param name="told">Provides additional diagnostics for the failure message.</param>
+    /// <param name="condition">The condition to poll.</param>
+    /// <param name="description">Describes the condition in the failure message.</param>
+    /// <param name="diagnostics">Provides additional diagnostics for the failure message.</param>
     /// <param name="within">The maximum time to wait. The default is 20 seconds.</param>
-    public static async Task UntilAsync(Func<Task<bool>> holds, string what, Func<string>? told = null, TimeSpan? within = null)
+    public static async Task UntilAsync(Func<Task<bool>> condition, string description, Func<string>? diagnostics = null, TimeSpan? within = null)
     {
-        var longest = within ?? Limit;
-        var waited = Stopwatch.StartNew();
-        while (!await holds())
+        var timeout = within ?? DefaultTimeout;
+        var stopwatch = Stopwatch.StartNew();
+        while (!await condition())
         {
-            if (waited.Elapsed > longest)
-                throw new TimeoutException($"Condition not met within {longest.TotalSeconds} s: {what}.\n{told?.Invoke()}");
+            if (stopwatch.Elapsed > timeout)
+                throw new TimeoutException($"Condition not met within {timeout.TotalSeconds} s: {description}.\n{diagnostics?.Invoke()}");
             // A poll can render a whole page, so long waits back off. Benchmarks need the full resolution.
-            var pauseMs = TimingBounds.Enforced ? 5 : Math.Clamp(waited.ElapsedMilliseconds / 10, 5, 50);
-            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs));
+            var delayMs = TimingBounds.Enforced ? 5 : Math.Clamp(stopwatch.ElapsedMilliseconds / 10, 5, 50);
+            await Task.Delay(TimeSpan.FromMilliseconds(delayMs));
         }
     }
 
-    public static Task UntilAsync(Func<bool> holds, string what, Func<string>? told = null, TimeSpan? within = null) =>
-        UntilAsync(() => Task.FromResult(holds()), what, told, within);
+    public static Task UntilAsync(Func<bool> condition, string description, Func<string>? diagnostics = null, TimeSpan? within = null) =>
+        UntilAsync(() => Task.FromResult(condition()), description, diagnostics, within);
 }

@@ -17,21 +17,21 @@ internal static class Program
 {
     public static async Task<int> Main(string[] arguments)
     {
-        Owner.Watch();
-        if (arguments is [Crowd.Word, .. var rest])
-            return await Crowd.RunAsync(rest);
-        if (arguments is [Leaders.Word, .. var many])
-            return await Leaders.RunAsync(many);
-        if (arguments is [Shop.Word, .. var shop])
-            return await Shop.RunAsync(shop);
-        if (SettingsOfProcess.Read(arguments, out var exitCode) is not { } settings)
+        OwnerWatchdog.Start();
+        if (arguments is [CrowdCommand.CommandName, .. var crowdArguments])
+            return await CrowdCommand.RunAsync(crowdArguments);
+        if (arguments is [LeadersCommand.CommandName, .. var leadersArguments])
+            return await LeadersCommand.RunAsync(leadersArguments);
+        if (arguments is [ShopCommand.CommandName, .. var shopArguments])
+            return await ShopCommand.RunAsync(shopArguments);
+        if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
         await using var output = Console.OpenStandardOutput();
         using var lines = new LineWriter(output);
         var app = Workers.Program.Build(settings, lines, AddJobs);
         Starvation.Map(app);
         WritingJob.MapDrain(app);
-        return await app.RunToEndAsync(settings);
+        return await app.RunUntilShutdownAsync(settings);
     }
 
     private static void AddJobs(ElectionBuilder election)

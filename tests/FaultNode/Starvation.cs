@@ -6,7 +6,7 @@ namespace AspireElection.FaultNodes;
 /// <summary>Blocks every thread pool thread for a given time, as badly written application code would.</summary>
 internal static class Starvation
 {
-    private const int Blocked = 200;
+    private const int BlockingWorkItems = 200;
 
     public static void Map(WebApplication app) => app.MapPost("/starve", (int ms) =>
     {
@@ -18,23 +18,23 @@ internal static class Starvation
 
     private static void Starve(TimeSpan duration)
     {
-        ThreadPool.GetMaxThreads(out var most, out var ports);
-        ThreadPool.GetMinThreads(out var least, out _);
-        ThreadPool.SetMaxThreads(Math.Max(least, Environment.ProcessorCount), ports);
-        using var over = new ManualResetEventSlim();
-        using var left = new CountdownEvent(Blocked);
-        for (var i = 0; i < Blocked; i++)
+        ThreadPool.GetMaxThreads(out var maxThreads, out var ports);
+        ThreadPool.GetMinThreads(out var minThreads, out _);
+        ThreadPool.SetMaxThreads(Math.Max(minThreads, Environment.ProcessorCount), ports);
+        using var released = new ManualResetEventSlim();
+        using var remaining = new CountdownEvent(BlockingWorkItems);
+        for (var i = 0; i < BlockingWorkItems; i++)
         {
             ThreadPool.UnsafeQueueUserWorkItem(_ =>
             {
-                over.Wait();
-                left.Signal();
+                released.Wait();
+                remaining.Signal();
             }, null);
         }
 
         Thread.Sleep(duration);
-        over.Set();
-        ThreadPool.SetMaxThreads(most, ports);
-        left.Wait();
+        released.Set();
+        ThreadPool.SetMaxThreads(maxThreads, ports);
+        remaining.Wait();
     }
 }

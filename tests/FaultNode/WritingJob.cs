@@ -14,9 +14,9 @@ namespace AspireElection.FaultNodes;
 /// </summary>
 internal sealed class WritingJob(WorkerSettings settings, IRegister register, LineWriter lines, TimeProvider clock) : ILeaderJob
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1" ? 5 : 20);
-    private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan WriteLimit = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1" ? 5 : 20);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromMilliseconds(500);
 
     private static int s_drainMilliseconds;
 
@@ -28,21 +28,21 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
     {
         var leadership = context.Leadership;
         // The callback runs on the cancellation thread, so this line is printed even if the thread pool is starved.
-        await using var told = leadership.Lost.Register(() => Say("TOLD LOST", leadership));
-        Say("JOB STARTED", leadership);
+        await using var registration = leadership.Lost.Register(() => PrintEvent("TOLD LOST", leadership));
+        PrintEvent("JOB STARTED", leadership);
         try
         {
             await WriteWhileAsync(leadership, () => !stopping.IsCancellationRequested, stopping);
-            var drained = clock.GetTimestamp() + Ticks(TimeSpan.FromMilliseconds(s_drainMilliseconds));
-            await WriteWhileAsync(leadership, () => !leadership.Lost.IsCancellationRequested && clock.GetTimestamp() < drained, leadership.Lost);
+            var drainEndsAt = clock.GetTimestamp() + Ticks(TimeSpan.FromMilliseconds(s_drainMilliseconds));
+            await WriteWhileAsync(leadership, () => !leadership.Lost.IsCancellationRequested && clock.GetTimestamp() < drainEndsAt, leadership.Lost);
         }
         finally
         {
-            Say("JOB ENDED", leadership);
+            PrintEvent("JOB ENDED", leadership);
         }
 
-        var stale = clock.GetTimestamp() + Ticks(settings.Election.LeaseDuration);
-        _ = WriteWhileAsync(leadership, () => clock.GetTimestamp() < stale, CancellationToken.None);
+        var staleWritesEndAt = clock.GetTimestamp() + Ticks(settings.Election.LeaseDuration);
+        _ = WriteWhileAsync(leadership, () => clock.GetTimestamp() < staleWritesEndAt, CancellationToken.None);
         return JobOutcome.Done;
     }
 
@@ -53,14 +53,14 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
         return Results.Accepted();
     });
 
-    private async Task WriteWhileAsync(Leadership leadership, Func<bool> goOn, CancellationToken stopping)
+    private async Task WriteWhileAsync(Leadership leadership, Func<bool> shouldContinue, CancellationToken stopping)
     {
-        while (goOn())
+        while (shouldContinue())
         {
-            var pause = Pause;
+            var delay = WriteInterval;
             try
             {
-                await register.WriteAsync(leadership.Term, stopping).WaitAsync(WriteLimit, CancellationToken.None);
+                await register.WriteAsync(leadership.Term, stopping).WaitAsync(WriteTimeout, CancellationToken.None);
             }
             catch (StaleTermException)
             {
@@ -69,16 +69,16 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
             catch (Exception)
             {
                 // The register is unavailable or the write was canceled. The test checks only the accepted writes.
-                pause = PauseAfterError;
+                delay = RetryDelay;
             }
 
-            await Task.Delay(pause, clock, CancellationToken.None);
+            await Task.Delay(delay, clock, CancellationToken.None);
         }
     }
 
     private long Ticks(TimeSpan duration) => (long)(duration.TotalSeconds * clock.TimestampFrequency);
 
-    private void Say(string what, Leadership leadership) => lines.Write(string.Create(
+    private void PrintEvent(string eventName, Leadership leadership) => lines.Write(string.Create(
         CultureInfo.InvariantCulture,
-        $"{clock.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} 🔧 [{settings.Election.NodeId}] {what} term={leadership.Token}"));
+        $"{clock.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} 🔧 [{settings.Election.NodeId}] {eventName} term={leadership.Token}"));
 }

@@ -9,13 +9,13 @@ internal static class LinuxProcess
     /// Finds the processes that have the given <c>NAME=value</c> in their environment. Children inherit the variable,
     /// so they are all found.
     /// </summary>
-    public static IReadOnlyList<int> With(string variable) => [.. All().Where(p => Read(p, "environ").Split('\0').Contains(variable))];
+    public static IReadOnlyList<int> FindByVariable(string variable) => [.. All().Where(p => Read(p, "environ").Split('\0').Contains(variable))];
 
     /// <summary>
     /// Returns the descendants of a process, parents first, so that stopping them in this order leaves no parent
     /// running that could start new children.
     /// </summary>
-    public static IReadOnlyList<int> Below(int process)
+    public static IReadOnlyList<int> GetDescendants(int process)
     {
         var children = All().ToLookup(ParentOf);
         List<int> tree = [.. children[process]];
@@ -24,7 +24,7 @@ internal static class LinuxProcess
     }
 
     /// <summary>Returns the value of an environment variable from the first of the processes that has it.</summary>
-    public static string VariableOf(IEnumerable<int> processes, string name) =>
+    public static string GetVariable(IEnumerable<int> processes, string name) =>
         processes.SelectMany(p => Read(p, "environ").Split('\0')).First(v => v.StartsWith(name + "=", StringComparison.Ordinal))[(name.Length + 1)..];
 
     public static string Describe(IEnumerable<int> processes) => string.Join("; ", processes.Select(p => $"{p} {Read(p, "cmdline").Replace('\0', ' ')}"));

@@ -22,6 +22,6 @@ internal static class TimingBounds
     /// <summary>
     /// Fails if <paramref name="elapsed"/> exceeds the <see cref="Limit"/> of <paramref name="bound"/>.
     /// </summary>
-    public static void AssertAtMost(TimeSpan bound, TimeSpan elapsed, string what) =>
-        Assert.True(elapsed <= Limit(bound), $"{what} took {elapsed.TotalMilliseconds:0} ms; the limit is {Limit(bound).TotalMilliseconds:0} ms.");
+    public static void AssertAtMost(TimeSpan bound, TimeSpan elapsed, string operation) =>
+        Assert.True(elapsed <= Limit(bound), $"{operation} took {elapsed.TotalMilliseconds:0} ms; the limit is {Limit(bound).TotalMilliseconds:0} ms.");
 }

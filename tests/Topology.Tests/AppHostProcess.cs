@@ -9,8 +9,8 @@ namespace AspireElection.Topology.Tests;
 /// </summary>
 internal sealed class AppHostProcess : IDisposable
 {
-    private const string MarkName = "TOPOLOGY_TEST";
-    private readonly string mark = $"{MarkName}={Guid.NewGuid():N}";
+    private const string MarkerVariable = "TOPOLOGY_TEST";
+    private readonly string marker = $"{MarkerVariable}={Guid.NewGuid():N}";
     private readonly Process process;
 
     public AppHostProcess(IReadOnlyDictionary<string, string> environment, params string[] args)
@@ -25,7 +25,7 @@ internal sealed class AppHostProcess : IDisposable
         // Aspire's version check queries the package feed from a child process, which would inherit the marker
         // variable.
         start.Environment["ASPIRE_VERSION_CHECK_DISABLED"] = "true";
-        start.Environment[MarkName] = mark[(MarkName.Length + 1)..];
+        start.Environment[MarkerVariable] = marker[(MarkerVariable.Length + 1)..];
         foreach (var (name, value) in environment) start.Environment[name] = value;
         process = Process.Start(start)!;
         process.OutputDataReceived += (_, e) => Lines.Enqueue(e.Data ?? "");
@@ -43,7 +43,7 @@ internal sealed class AppHostProcess : IDisposable
     /// <summary>The temporary folders of this AppHost that currently exist.</summary>
     public string[] Folders => Directory.GetDirectories(Path.GetTempPath(), $"aspire-election-*-{process.Id}-*");
 
-    public IReadOnlyList<int> Processes => LinuxProcess.With(mark);
+    public IReadOnlyList<int> Processes => LinuxProcess.FindByVariable(marker);
 
     /// <summary>
     /// Skips the current test except on Linux. Call it before starting an AppHost that gets far enough to start child
@@ -60,14 +60,14 @@ internal sealed class AppHostProcess : IDisposable
 
     public void Send(int signal) => Signal.Send(process.Id, signal);
 
-    public async Task WaitForExitAsync(TimeSpan limit) => await process.WaitForExitAsync().WaitAsync(limit);
+    public async Task WaitForExitAsync(TimeSpan timeout) => await process.WaitForExitAsync().WaitAsync(timeout);
 
     public void Dispose()
     {
         if (OperatingSystem.IsLinux())
         {
             // The control plane may start another process between the scan and the signal.
-            for (var round = 0; round < 10 && Processes is { Count: > 0 } left; round++) LinuxProcess.Send(left, Signal.Kill);
+            for (var round = 0; round < 10 && Processes is { Count: > 0 } remaining; round++) LinuxProcess.Send(remaining, Signal.Kill);
         }
         else
         {

@@ -3,27 +3,27 @@ namespace AspireElection.Topology.Tests;
 
 public sealed class AppHostProcessTests
 {
-    private static readonly Dictionary<string, string> s_plain = [];
+    private static readonly Dictionary<string, string> s_emptyEnvironment = [];
 
     [Theory]
     [InlineData("--replicas three", "--replicas three")]
     [InlineData("--store", "--store")]
     [InlineData("-x=1", "-x=1: a flag with a value needs two dashes; use --x=1")]
     [InlineData("--AppHost:Theirs -x=1 --store floppy", "--store floppy")]
-    public async Task An_invalid_flag_exits_with_code_2_and_one_line_that_names_the_flag(string flags, string named)
+    public async Task An_invalid_flag_exits_with_code_2_and_one_line_that_names_the_flag(string flags, string expectedPrefix)
     {
-        using var host = new AppHostProcess(s_plain, flags.Split(' '));
+        using var host = new AppHostProcess(s_emptyEnvironment, flags.Split(' '));
         await host.WaitForExitAsync(Wait.Startup);
 
         Assert.Equal(2, host.ExitCode);
         var line = Assert.Single(host.Errors, l => l.Length > 0);
-        Assert.StartsWith(named, line, StringComparison.Ordinal);
+        Assert.StartsWith(expectedPrefix, line, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task All_invalid_flags_are_reported_together()
     {
-        using var host = new AppHostProcess(s_plain, "--store", "floppy", "--replicas", "0", "--servers=cloud");
+        using var host = new AppHostProcess(s_emptyEnvironment, "--store", "floppy", "--replicas", "0", "--servers=cloud");
         await host.WaitForExitAsync(Wait.Startup);
 
         Assert.Equal(2, host.ExitCode);
@@ -33,8 +33,8 @@ public sealed class AppHostProcessTests
     [Fact]
     public async Task Invalid_inherited_worker_settings_exit_with_code_2_and_one_line_each()
     {
-        var wrong = new Dictionary<string, string> { ["LEASE_DURATION"] = "soon", ["NODE_TIMEOUT"] = "", ["ELECTION_ADMIN_TOKEN"] = "short", ["DASHBOARD_ADMIN_TOKEN"] = "0123456789abcdeä" };
-        using var host = new AppHostProcess(wrong, "--store", "file");
+        var environment = new Dictionary<string, string> { ["LEASE_DURATION"] = "soon", ["NODE_TIMEOUT"] = "", ["ELECTION_ADMIN_TOKEN"] = "short", ["DASHBOARD_ADMIN_TOKEN"] = "0123456789abcdeä" };
+        using var host = new AppHostProcess(environment, "--store", "file");
         await host.WaitForExitAsync(Wait.Startup);
 
         Assert.Equal(2, host.ExitCode);
@@ -42,7 +42,7 @@ public sealed class AppHostProcessTests
             [
                 "LEASE_DURATION is 'soon'; allowed: a duration up to 24 hours such as 500ms, 15s, 1m or 00:01:30",
                 "ELECTION_ADMIN_TOKEN has 5 characters; allowed: at least 16",
-                "DASHBOARD_ADMIN_TOKEN has a character that is none of printable ASCII; allowed: letters, digits, signs and spaces",
+                "DASHBOARD_ADMIN_TOKEN contains a character that is not printable ASCII; allowed: letters, digits, punctuation and spaces",
             ],
             host.Errors.Where(l => l.Length > 0));
     }
@@ -54,10 +54,10 @@ public sealed class AppHostProcessTests
     [Fact, IntegrationTier]
     public async Task Printed_links_work_despite_a_proxy_and_only_the_admin_link_enables_failover_tests()
     {
-        using var opener = new StandInPrograms();
+        using var opener = new FakeExecutables();
         opener.Add("xdg-open", "");
-        using var refusing = new AnsweringPort(_ => AnsweringPort.Http("502 Bad Gateway"));
-        var proxy = refusing.Address;
+        using var failingProxy = new StubHttpServer(_ => StubHttpServer.Http("502 Bad Gateway"));
+        var proxy = failingProxy.Address;
         var environment = new Dictionary<string, string>
         {
             ["HTTP_PROXY"] = proxy,
@@ -91,9 +91,9 @@ public sealed class AppHostProcessTests
         var folder = Directory.CreateTempSubdirectory("election-deaf-").FullName;
         try
         {
-            var deaf = Path.Combine(folder, "redis-server");
-            await File.WriteAllTextAsync(deaf, "#!/bin/sh\nexec sleep 600\n");
-            using (var allowed = System.Diagnostics.Process.Start("/bin/sh", ["-c", $"chmod a+rx {folder} {deaf}"])) await allowed.WaitForExitAsync();
+            var unresponsiveServer = Path.Combine(folder, "redis-server");
+            await File.WriteAllTextAsync(unresponsiveServer, "#!/bin/sh\nexec sleep 600\n");
+            using (var chmod = System.Diagnostics.Process.Start("/bin/sh", ["-c", $"chmod a+rx {folder} {unresponsiveServer}"])) await chmod.WaitForExitAsync();
             using var host = new AppHostProcess(
                 new Dictionary<string, string> { ["PATH"] = $"{folder}:{Environment.GetEnvironmentVariable("PATH")}" }, "--store", "redis");
             await host.AddressAsync("aspire");
@@ -113,7 +113,7 @@ public sealed class AppHostProcessTests
     [Fact, IntegrationTier]
     public async Task SIGTERM_stops_the_AppHost_and_all_its_child_processes()
     {
-        using var host = new AppHostProcess(s_plain, "--store", "redis");
+        using var host = new AppHostProcess(s_emptyEnvironment, "--store", "redis");
         await host.AddressAsync("worker");
         // The workers start from their built assemblies, which avoids the seconds that `dotnet run` takes.
         Assert.DoesNotContain("run --project", LinuxProcess.Describe(host.Processes), StringComparison.Ordinal);
@@ -122,22 +122,22 @@ public sealed class AppHostProcessTests
         await host.WaitForExitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(10)));
 
         Assert.Equal(0, host.ExitCode);
-        var left = host.Processes;
-        Assert.DoesNotContain("Workers.dll", LinuxProcess.Describe(left), StringComparison.Ordinal);
-        Assert.DoesNotContain("redis-server", LinuxProcess.Describe(left), StringComparison.Ordinal);
+        var remaining = host.Processes;
+        Assert.DoesNotContain("Workers.dll", LinuxProcess.Describe(remaining), StringComparison.Ordinal);
+        Assert.DoesNotContain("redis-server", LinuxProcess.Describe(remaining), StringComparison.Ordinal);
         // The control plane exits last, and the AppHost does not wait for it.
         await Wait.UntilTrueAsync("all processes exit", TimingBounds.Limit(TimeSpan.FromSeconds(10)), () =>
-            host.Processes is { Count: > 0 } left ? LinuxProcess.Describe(left) : null);
+            host.Processes is { Count: > 0 } remaining ? LinuxProcess.Describe(remaining) : null);
     }
 
     [Fact, FullTier]
     public async Task All_child_processes_exit_within_thirty_seconds_after_the_AppHost_is_killed()
     {
-        using var host = new AppHostProcess(s_plain, "--store", "redis");
+        using var host = new AppHostProcess(s_emptyEnvironment, "--store", "redis");
         await host.AddressAsync("worker");
         host.Send(Signal.Kill);
 
         await Wait.UntilTrueAsync("all processes exit", TimeSpan.FromSeconds(30), () =>
-            host.Processes is { Count: > 0 } left ? LinuxProcess.Describe(left) : null);
+            host.Processes is { Count: > 0 } remaining ? LinuxProcess.Describe(remaining) : null);
     }
 }

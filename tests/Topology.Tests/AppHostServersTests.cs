@@ -4,36 +4,36 @@ namespace AspireElection.Topology.Tests;
 [IntegrationTier]
 public sealed class AppHostServersTests
 {
-    private const string Refusing = "run) echo 'Error: crun: operation not permitted' >&2; exit 126 ;;";
-    private const string Why = "docker run failed: Error: crun: operation not permitted";
+    private const string FailingRun = "run) echo 'Error: crun: operation not permitted' >&2; exit 126 ;;";
+    private const string DockerError = "docker run failed: Error: crun: operation not permitted";
 
     public AppHostServersTests() => AppHostProcess.SkipUnlessLinux();
 
     [Fact]
     public async Task Containers_are_not_used_when_the_engine_responds_but_cannot_run_them()
     {
-        using var engines = new StandInPrograms();
-        engines.Add("docker", Refusing);
+        using var engines = new FakeExecutables();
+        engines.Add("docker", FailingRun);
         engines.Add("podman", "info) exit 1 ;;");
         using var host = Start(engines, "--servers", "auto");
 
-        var line = await LineAsync(host, "redis: ");
-        Assert.Contains($"because {Why}; podman info failed: exit code 1", line, StringComparison.Ordinal);
+        var line = await WaitForLineAsync(host, "redis: ");
+        Assert.Contains($"because {DockerError}; podman info failed: exit code 1", line, StringComparison.Ordinal);
         Assert.DoesNotContain("a container", line, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Requesting_containers_that_cannot_run_exits_with_code_2_and_one_line()
     {
-        using var engines = new StandInPrograms();
-        engines.Add("docker", Refusing);
-        engines.Add("podman", Refusing);
+        using var engines = new FakeExecutables();
+        engines.Add("docker", FailingRun);
+        engines.Add("podman", FailingRun);
         using var host = Start(engines, "--servers", "containers");
         await host.WaitForExitAsync(Wait.Startup);
 
         Assert.Equal(2, host.ExitCode);
         Assert.Equal(
-            $"--servers containers: {Why}; podman run failed: Error: crun: operation not permitted. Start or fix the container engine, or omit --servers",
+            $"--servers containers: {DockerError}; podman run failed: Error: crun: operation not permitted. Start or fix the container engine, or omit --servers",
             Assert.Single(host.Errors, l => l.Length > 0));
     }
 
@@ -41,28 +41,28 @@ public sealed class AppHostServersTests
     [Fact]
     public async Task Aspire_is_configured_with_the_engine_that_can_run_containers()
     {
-        using var engines = new StandInPrograms();
-        engines.Add("docker", Refusing);
+        using var engines = new FakeExecutables();
+        engines.Add("docker", FailingRun);
         engines.Add("podman", "");
         using var host = Start(engines, "--servers", "auto");
 
-        Assert.Equal("redis: runs in a container, because podman is available", await LineAsync(host, "redis: "));
-        Assert.Equal("postgres: runs in a container, because podman is available", await LineAsync(host, "postgres: "));
-        Assert.Contains("--container-runtime \"podman\"", await LineAsync(host, "      Starting DCP"), StringComparison.Ordinal);
+        Assert.Equal("redis: runs in a container, because podman is available", await WaitForLineAsync(host, "redis: "));
+        Assert.Equal("postgres: runs in a container, because podman is available", await WaitForLineAsync(host, "postgres: "));
+        Assert.Contains("--container-runtime \"podman\"", await WaitForLineAsync(host, "      Starting DCP"), StringComparison.Ordinal);
         Assert.Contains(engines.CallsOf("podman"), c => c.StartsWith("image inspect docker.io/library/redis:", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Without_an_engine_or_local_servers_the_file_store_is_used_and_the_reason_is_printed()
     {
-        using var engines = new StandInPrograms();
-        engines.Add("docker", Refusing);
+        using var engines = new FakeExecutables();
+        engines.Add("docker", FailingRun);
         engines.Add("setpriv", "*) exit 1 ;;");
         using var host = new AppHostProcess(
             new Dictionary<string, string> { ["PATH"] = engines.Path, ["ASPIRE_CONTAINER_RUNTIME"] = "docker" }, "--servers", "auto");
 
-        var line = await LineAsync(host, "redis: ");
-        Assert.StartsWith($"redis: not started, because {Why}, and this machine has no ", line, StringComparison.Ordinal);
+        var line = await WaitForLineAsync(host, "redis: ");
+        Assert.StartsWith($"redis: not started, because {DockerError}, and this machine has no ", line, StringComparison.Ordinal);
         Assert.EndsWith("; using the file store instead", line, StringComparison.Ordinal);
         await host.AddressAsync("worker");
 
@@ -76,18 +76,18 @@ public sealed class AppHostServersTests
     public async Task A_server_that_exits_while_the_workers_wait_for_it_is_reported()
     {
         MachineServers.SkipUnlessSupported();
-        using var programs = new StandInPrograms();
+        using var programs = new FakeExecutables();
         programs.Add("redis-server", "*) exit 3 ;;");
         using var host = Start(programs, "--servers", "local");
 
-        var line = await LineAsync(host, "redis: not healthy");
+        var line = await WaitForLineAsync(host, "redis: not healthy");
         Assert.EndsWith("its console log is in the Aspire dashboard. To run without it, use --store file", line, StringComparison.Ordinal);
     }
 
-    private static AppHostProcess Start(StandInPrograms engines, params string[] args) =>
+    private static AppHostProcess Start(FakeExecutables engines, params string[] args) =>
         new(new Dictionary<string, string> { ["PATH"] = engines.Path }, args);
 
-    private static Task<string> LineAsync(AppHostProcess host, string beginning) =>
-        Wait.UntilAsync<string>($"the line '{beginning}…'", Wait.Startup, () => Task.FromResult((
-            host.Lines.FirstOrDefault(l => l.StartsWith(beginning, StringComparison.Ordinal)), string.Join('\n', host.Lines.Concat(host.Errors)))));
+    private static Task<string> WaitForLineAsync(AppHostProcess host, string prefix) =>
+        Wait.UntilAsync<string>($"the line '{prefix}…'", Wait.Startup, () => Task.FromResult((
+            host.Lines.FirstOrDefault(l => l.StartsWith(prefix, StringComparison.Ordinal)), string.Join('\n', host.Lines.Concat(host.Errors)))));
 }

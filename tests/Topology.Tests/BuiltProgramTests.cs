@@ -5,7 +5,7 @@ namespace AspireElection.Topology.Tests;
 /// <summary>Tests when a replica can start from its built assembly and when it must be rebuilt.</summary>
 public sealed class BuiltProgramTests : IDisposable
 {
-    private static readonly DateTime s_built = new(2026, 1, 2, 0, 0, 0, DateTimeKind.Utc);
+    private static readonly DateTime s_buildTime = new(2026, 1, 2, 0, 0, 0, DateTimeKind.Utc);
     private readonly string folder = Directory.CreateTempSubdirectory("election-built-").FullName;
 
     public BuiltProgramTests()
@@ -14,7 +14,7 @@ public sealed class BuiltProgramTests : IDisposable
         Write("App/Program.cs", "");
         Write("Library/Library.csproj", "<Project />");
         Write("Library/Parts/Part.cs", "");
-        Write("Other/Other.cs", "", s_built.AddHours(1));
+        Write("Other/Other.cs", "", s_buildTime.AddHours(1));
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class BuiltProgramTests : IDisposable
     [InlineData("Library/Parts/Part.cs")]
     public void An_edit_after_the_build_is_detected_in_the_project_and_its_references(string file)
     {
-        Write(file, file.EndsWith("csproj", StringComparison.Ordinal) ? "<Project />" : "", s_built.AddSeconds(1));
+        Write(file, file.EndsWith("csproj", StringComparison.Ordinal) ? "<Project />" : "", s_buildTime.AddSeconds(1));
         Assert.False(IsUnchanged());
     }
 
@@ -44,27 +44,27 @@ public sealed class BuiltProgramTests : IDisposable
     [InlineData("DEBUG_SESSION_PORT", "127.0.0.1:1")]
     public void The_prebuilt_assembly_is_not_used_under_dotnet_watch_or_an_IDE(string setting, string value)
     {
-        Assert.Equal(1, ChangesOf(""));
-        Assert.Equal(0, ChangesOf($"--{setting}={value}"));
+        Assert.Equal(1, CountAddedAnnotations(""));
+        Assert.Equal(0, CountAddedAnnotations($"--{setting}={value}"));
     }
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
-    /// <summary>Counts the annotations that <see cref="BuiltProgram.AsBuilt"/> adds.</summary>
-    private int ChangesOf(string flag)
+    /// <summary>Counts the annotations that <see cref="BuiltProgram.WithPrebuiltAssembly"/> adds.</summary>
+    private int CountAddedAnnotations(string flag)
     {
         var project = DistributedApplication.CreateBuilder([flag]).AddProject("app", Path.Combine(folder, "App", "App.csproj"));
         var before = project.Resource.Annotations.Count;
-        return project.AsBuilt().Resource.Annotations.Count - before;
+        return project.WithPrebuiltAssembly().Resource.Annotations.Count - before;
     }
 
-    private bool IsUnchanged() => BuiltProgram.IsUnchanged(Path.Combine(folder, "App", "App.csproj"), s_built);
+    private bool IsUnchanged() => BuiltProgram.IsUnchanged(Path.Combine(folder, "App", "App.csproj"), s_buildTime);
 
     private void Write(string file, string text, DateTime? time = null)
     {
         var path = Path.Combine(folder, file);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllText(path, text);
-        File.SetLastWriteTimeUtc(path, time ?? s_built.AddHours(-1));
+        File.SetLastWriteTimeUtc(path, time ?? s_buildTime.AddHours(-1));
     }
 }

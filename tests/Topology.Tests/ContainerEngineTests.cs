@@ -6,9 +6,9 @@ namespace AspireElection.Topology.Tests;
 /// <summary>Tests the container engine probe against a fake engine that fails in various ways.</summary>
 public sealed class ContainerEngineTests : IDisposable
 {
-    private static readonly string[][] s_trials = [["example/redis:1", "--version"], ["example/postgres:1", "--version"]];
-    private readonly StandInPrograms engines = new();
-    private readonly StringWriter said = new();
+    private static readonly string[][] s_probes = [["example/redis:1", "--version"], ["example/postgres:1", "--version"]];
+    private readonly FakeExecutables engines = new();
+    private readonly StringWriter output = new();
 
     [Theory]
     [InlineData("info) echo 'ERROR: Cannot connect to the Docker daemon' >&2; exit 1 ;;", "info failed: ERROR: Cannot connect to the Docker daemon")]
@@ -16,10 +16,10 @@ public sealed class ContainerEngineTests : IDisposable
     [InlineData("run) echo 'operation not permitted' >&2; exit 126 ;;", "run failed: operation not permitted")]
     [InlineData("run) exit 3 ;;", "run failed: exit code 3")]
     [InlineData("run) case $* in *postgres*) echo 'no space left on device' >&2; exit 1 ;; esac ;;", "run failed: no space left on device")]
-    public async Task A_failing_engine_command_is_reported_with_the_error_of_the_engine(string answers, string expected)
+    public async Task A_failing_engine_command_is_reported_with_the_error_of_the_engine(string caseBranches, string expected)
     {
-        var engine = engines.Add("docker", answers);
-        Assert.Equal($"{engine} {expected}", await new ContainerEngine(engine).TryAsync(s_trials, said));
+        var engine = engines.Add("docker", caseBranches);
+        Assert.Equal($"{engine} {expected}", await new ContainerEngine(engine).ProbeAsync(s_probes, output));
     }
 
     [Theory, IntegrationTier]
@@ -30,10 +30,10 @@ public sealed class ContainerEngineTests : IDisposable
     {
         var engine = engines.Add("docker", $"{command}) sleep 60 ;; image) exit 1 ;;");
         // Only the command that hangs gets the short timeout: the others must succeed on a busy machine.
-        TimeSpan LimitOf(string step) => step == command ? TimeSpan.FromSeconds(2) : TimingBounds.Generous;
+        TimeSpan TimeoutFor(string step) => step == command ? TimeSpan.FromSeconds(2) : TimingBounds.Generous;
         var watch = Stopwatch.StartNew();
-        var problem = await new ContainerEngine(engine) { AnswerLimit = LimitOf("info"), FetchLimit = LimitOf("pull"), RunLimit = LimitOf("run") }
-            .TryAsync(s_trials, said);
+        var problem = await new ContainerEngine(engine) { CommandTimeout = TimeoutFor("info"), PullTimeout = TimeoutFor("pull"), RunTimeout = TimeoutFor("run") }
+            .ProbeAsync(s_probes, output);
 
         Assert.Equal($"{engine} {command} timed out after 2 s", problem);
         Assert.Equal(command == "run", engines.CallsOf("docker").Any(c => c.StartsWith("rm --force aspire-election-trial-", StringComparison.Ordinal)));
@@ -45,8 +45,8 @@ public sealed class ContainerEngineTests : IDisposable
     {
         var engine = engines.Add("docker", "image) [ \"$3\" = example/redis:1 ] || exit 1 ;;");
 
-        Assert.Null(await new ContainerEngine(engine).TryAsync(s_trials, said));
-        Assert.Equal($"{engine} is pulling example/postgres:1, which can take minutes on a slow connection{Environment.NewLine}", said.ToString());
+        Assert.Null(await new ContainerEngine(engine).ProbeAsync(s_probes, output));
+        Assert.Equal($"{engine} is pulling example/postgres:1, which can take minutes on a slow connection{Environment.NewLine}", output.ToString());
         Assert.Equal("pull example/postgres:1", Assert.Single(engines.CallsOf("docker"), c => c.StartsWith("pull", StringComparison.Ordinal)));
     }
 
@@ -55,13 +55,13 @@ public sealed class ContainerEngineTests : IDisposable
     {
         var engine = new ContainerEngine("no-such-engine");
 
-        Assert.Equal("no-such-engine is not installed", await engine.TryAsync(s_trials, said));
+        Assert.Equal("no-such-engine is not installed", await engine.ProbeAsync(s_probes, output));
         Assert.False(engine.IsInstalled);
     }
 
     public void Dispose()
     {
         engines.Dispose();
-        said.Dispose();
+        output.Dispose();
     }
 }

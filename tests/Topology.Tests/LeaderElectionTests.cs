@@ -12,7 +12,7 @@ public sealed class LeaderElectionTests
     public async Task A_killed_leader_is_replaced_with_a_higher_fencing_token_and_the_page_shows_its_successor()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");
-        var before = await topology.AgreeAsync(replicas: 3);
+        var before = await topology.WaitForAgreementAsync(replicas: 3);
         var leader = Assert.Single(before, v => v.IsLeader);
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
         await topology.WaitUntilPageShowsAsync(leader);
@@ -21,7 +21,7 @@ public sealed class LeaderElectionTests
 
         // The AppHost restarts the worker. If failover takes a full lease duration, the new incarnation can win under
         // the same node ID.
-        var after = await topology.AgreeAsync(replicas: 3, afterTerm: leader.Term);
+        var after = await topology.WaitForAgreementAsync(replicas: 3, afterTerm: leader.Term);
         var successor = Assert.Single(after, v => v.IsLeader);
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
         Assert.True(successor.Term > leader.Term, $"The fencing token went from {leader.Term} to {successor.Term}.");
@@ -41,7 +41,7 @@ public sealed class LeaderElectionTests
         await using var topology = await RunningTopology.StartAsync("--store", store);
 
         await ResignCheck.CheckAsync(topology);
-        var before = await topology.AgreeAsync(replicas: 3);
+        var before = await topology.WaitForAgreementAsync(replicas: 3);
         var leader = before.Single(v => v.IsLeader);
         Assert.All(before, v => Assert.Equal(store, v.Store));
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
@@ -50,7 +50,7 @@ public sealed class LeaderElectionTests
         var stop = await topology.Application.ResourceCommands.ExecuteCommandAsync(
             leader.NodeId, KnownResourceCommands.StopCommand);
         Assert.True(stop.Success, stop.Message);
-        var after = await topology.AgreeAsync(replicas: 2, afterTerm: leader.Term);
+        var after = await topology.WaitForAgreementAsync(replicas: 2, afterTerm: leader.Term);
 
         var successor = after.Single(v => v.IsLeader);
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
@@ -62,20 +62,20 @@ public sealed class LeaderElectionTests
     {
         AppHostProcess.SkipUnlessLinux();
         await using var topology = await RunningTopology.StartAsync("--store", "quorum");
-        var before = await topology.AgreeAsync(replicas: 3);
+        var before = await topology.WaitForAgreementAsync(replicas: 3);
         var leader = before.Single(v => v.IsLeader);
         Assert.All(before, v => Assert.Equal("quorum", v.Store));
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
         // Each peer runs in the replica with the same name.
         Assert.All(before, v => Assert.Equal(
-            $"service.instance.id={v.NodeId["worker-".Length..]}", LinuxProcess.VariableOf(ProcessesOf(v), "OTEL_RESOURCE_ATTRIBUTES")));
-        Assert.All(await topology.JobsAsync(before[0], "the migrations job is reported as skipped", all => all.Any(j => j.Job == "migrations" && j.State.StartsWith("skipped", StringComparison.Ordinal))),
+            $"service.instance.id={v.NodeId["worker-".Length..]}", LinuxProcess.GetVariable(ProcessesOf(v), "OTEL_RESOURCE_ATTRIBUTES")));
+        Assert.All(await topology.WaitForJobsAsync(before[0], "the migrations job is reported as skipped", all => all.Any(j => j.Job == "migrations" && j.State.StartsWith("skipped", StringComparison.Ordinal))),
             j => Assert.Null(j.LastError));
 
         LinuxProcess.Send(ProcessesOf(leader), Signal.Kill);
         // The replica may restart before the next poll. It then neither votes nor campaigns for one lease duration, so
         // another replica becomes leader.
-        var restarted = await topology.AgreeAsync(replicas: 3, afterTerm: leader.Term);
+        var restarted = await topology.WaitForAgreementAsync(replicas: 3, afterTerm: leader.Term);
         Assert.NotEqual(leader.NodeId, restarted.Single(v => v.IsLeader).NodeId);
         Assert.Contains(restarted, v => v.NodeId == leader.NodeId);
     }
@@ -84,7 +84,7 @@ public sealed class LeaderElectionTests
     public async Task An_exited_worker_is_restarted_after_five_seconds()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");
-        var victim = (await topology.AgreeAsync(replicas: 3)).First(v => !v.IsLeader);
+        var victim = (await topology.WaitForAgreementAsync(replicas: 3)).First(v => !v.IsLeader);
         var id = victim.NodeId;
 
         var exited = WaitForStateAsync(topology, id, s => KnownResourceStates.TerminalStates.Contains(s));
@@ -94,7 +94,7 @@ public sealed class LeaderElectionTests
         await WaitForStateAsync(topology, id, s => s == KnownResourceStates.Running);
 
         Assert.InRange(watch.Elapsed.TotalSeconds, 4, 12);
-        await topology.AgreeAsync(replicas: 3);
+        await topology.WaitForAgreementAsync(replicas: 3);
     }
 
     /// <summary>
@@ -103,13 +103,13 @@ public sealed class LeaderElectionTests
     private static IReadOnlyList<int> ProcessesOf(ElectionView replica)
     {
         var address = new Uri(replica.Members.Single(m => m.InstanceId == replica.InstanceId).Address!);
-        return LinuxProcess.With($"ASPNETCORE_URLS={address.GetLeftPart(UriPartial.Authority)}");
+        return LinuxProcess.FindByVariable($"ASPNETCORE_URLS={address.GetLeftPart(UriPartial.Authority)}");
     }
 
-    private static Task<ResourceEvent> WaitForStateAsync(RunningTopology topology, string id, Func<string, bool> wanted) =>
+    private static Task<ResourceEvent> WaitForStateAsync(RunningTopology topology, string id, Func<string, bool> predicate) =>
         topology.Application.ResourceNotifications
             // Wait on the resource name, because this method does not accept a replica's ID.
-            .WaitForResourceAsync("worker", e => e.ResourceId == id && e.Snapshot.State?.Text is { } state && wanted(state))
+            .WaitForResourceAsync("worker", e => e.ResourceId == id && e.Snapshot.State?.Text is { } state && predicate(state))
             .WaitAsync(TimeSpan.FromSeconds(60));
 
     /// <summary>
@@ -120,7 +120,7 @@ public sealed class LeaderElectionTests
     {
         foreach (var replica in replicas)
         {
-            var jobs = await topology.JobsAsync(replica, "migrations have run", all => all.Any(j => j is { Job: "migrations", Runs: > 0 }));
+            var jobs = await topology.WaitForJobsAsync(replica, "migrations have run", all => all.Any(j => j is { Job: "migrations", Runs: > 0 }));
             var migrations = jobs.Single(j => j.Job == "migrations");
             Assert.Equal(1, migrations.Runs);
             Assert.Null(migrations.LastError);

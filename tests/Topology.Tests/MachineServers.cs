@@ -17,9 +17,9 @@ internal static class MachineServers
         var store = args.SkipWhile(a => a != "--store").ElementAtOrDefault(1);
         if (store is not ("redis" or "postgres" or "etcd") || args.Any(a => a.StartsWith("--servers", StringComparison.Ordinal))) return args;
         SkipUnlessSupported();
-        Programs.Need("redis", () => ServerExecutable.Find("redis-server"));
-        Programs.Need("postgres", () => ServerExecutable.Find("postgres"));
-        if (store == "etcd") Programs.Need("etcd", () => ServerExecutable.Find("etcd"));
+        Programs.Require("redis", () => ServerExecutable.Find("redis-server"));
+        Programs.Require("postgres", () => ServerExecutable.Find("postgres"));
+        if (store == "etcd") Programs.Require("etcd", () => ServerExecutable.Find("etcd"));
         return [.. args, "--servers", "local"];
     }
 

@@ -8,32 +8,32 @@ internal static class ResignCheck
     /// </summary>
     public static async Task CheckAsync(RunningTopology topology)
     {
-        var before = await topology.AgreeAsync(replicas: 3);
+        var before = await topology.WaitForAgreementAsync(replicas: 3);
         var leader = before.Single(v => v.IsLeader);
         var follower = before.First(v => !v.IsLeader);
-        var leading = await ShowsAsync(topology, leader, "leader", leader.Term);
-        var following = await ShowsAsync(topology, follower, "follower", leader.Term);
+        var leading = await WaitUntilShownAsync(topology, leader, "leader", leader.Term);
+        var following = await WaitUntilShownAsync(topology, follower, "follower", leader.Term);
         Assert.Equal($"leader, term {leader.Term}", LinkOf(leading));
         Assert.Equal("follower", LinkOf(following));
 
         var refused = await RunAsync(topology, follower, "pause-renewals");
         Assert.False(refused.Success);
-        Assert.Equal($"{follower.NodeId} does not lead", refused.Message);
+        Assert.Equal($"{follower.NodeId} is not the leader", refused.Message);
         var resigned = await RunAsync(topology, leader, "resign");
         Assert.True(resigned.Success, resigned.Message);
 
-        var after = await topology.AgreeAsync(replicas: 3, afterTerm: leader.Term);
+        var after = await topology.WaitForAgreementAsync(replicas: 3, afterTerm: leader.Term);
         var successor = after.Single(v => v.IsLeader);
         Assert.NotEqual(leader.NodeId, successor.NodeId);
-        var shown = await ShowsAsync(topology, leader, "follower", successor.Term);
-        await ShowsAsync(topology, successor, "leader", successor.Term);
+        var shown = await WaitUntilShownAsync(topology, leader, "follower", successor.Term);
+        await WaitUntilShownAsync(topology, successor, "leader", successor.Term);
         Assert.Single(shown.Snapshot.Properties, p => p.Name == "election.role");
     }
 
     private static Task<ExecuteCommandResult> RunAsync(RunningTopology topology, ElectionView replica, string command) =>
         topology.Application.ResourceCommands.ExecuteCommandAsync(replica.NodeId, command);
 
-    private static Task<ResourceEvent> ShowsAsync(RunningTopology topology, ElectionView replica, string role, long term) =>
+    private static Task<ResourceEvent> WaitUntilShownAsync(RunningTopology topology, ElectionView replica, string role, long term) =>
         topology.Application.ResourceNotifications.WaitForResourceAsync(
             // Wait on the resource name, because this method does not accept a replica's ID.
             "worker",

@@ -15,7 +15,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     /// responds.
     /// </summary>
     private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
-    private readonly Uri shared;
+    private readonly Uri workerAddress;
 
     /// <summary>
     /// Killed incarnations remain members until they time out, and on Windows each connection attempt to one takes
@@ -27,7 +27,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     {
         Application = application;
         using var client = application.CreateHttpClient("worker");
-        shared = client.BaseAddress!;
+        workerAddress = client.BaseAddress!;
     }
 
     public DistributedApplication Application { get; }
@@ -37,12 +37,12 @@ internal sealed partial class RunningTopology : IAsyncDisposable
         // The version check would query the package feed. Finding the servers can download them, which has a separate
         // timeout.
         args = [.. MachineServers.Prefer(args), "--ASPIRE_VERSION_CHECK_DISABLED=true"];
-        using var limit = new CancellationTokenSource(Wait.Startup);
-        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(args, limit.Token);
-        var application = await builder.BuildAsync(limit.Token);
+        using var timeout = new CancellationTokenSource(Wait.Startup);
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(args, timeout.Token);
+        var application = await builder.BuildAsync(timeout.Token);
         try
         {
-            await application.StartAsync(limit.Token);
+            await application.StartAsync(timeout.Token);
             return new RunningTopology(application);
         }
         catch
@@ -56,7 +56,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     /// Waits until the given number of replicas are running, each lists itself as a member, and all agree on one leader
     /// with a term above <paramref name="afterTerm"/>. Returns each replica's view.
     /// </summary>
-    public Task<IReadOnlyList<ElectionView>> AgreeAsync(int replicas, long afterTerm = 0) =>
+    public Task<IReadOnlyList<ElectionView>> WaitForAgreementAsync(int replicas, long afterTerm = 0) =>
         Wait.UntilAsync<IReadOnlyList<ElectionView>>($"{replicas} replicas agree on one leader after term {afterTerm}", Wait.Startup, async () =>
         {
             var views = await ViewsAsync();
@@ -71,11 +71,11 @@ internal sealed partial class RunningTopology : IAsyncDisposable
             return (agreed ? views : null, string.Join(" | ", views));
         });
 
-    public Task<IReadOnlyList<JobView>> JobsAsync(ElectionView replica, string what, Func<IReadOnlyList<JobView>, bool> wanted) =>
-        Wait.UntilAsync<IReadOnlyList<JobView>>(what, Wait.Startup, async () =>
+    public Task<IReadOnlyList<JobView>> WaitForJobsAsync(ElectionView replica, string description, Func<IReadOnlyList<JobView>, bool> predicate) =>
+        Wait.UntilAsync<IReadOnlyList<JobView>>(description, Wait.Startup, async () =>
         {
             var jobs = await http.GetFromJsonAsync<JobView[]>(new Uri(AddressOf(replica), "/jobs")) ?? [];
-            return (wanted(jobs) ? jobs : null, string.Join(" | ", jobs.AsEnumerable()));
+            return (predicate(jobs) ? jobs : null, string.Join(" | ", jobs.AsEnumerable()));
         });
 
     /// <summary>Waits until the HTML of the election page names this leader and its term.</summary>
@@ -117,7 +117,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
 
     private async Task<IReadOnlyList<ElectionView>> ViewsAsync()
     {
-        var one = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(shared, "/election")))![0];
+        var one = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(workerAddress, "/election")))![0];
         var views = new List<ElectionView>();
         foreach (var member in one.Members.Where(m => m.Address is not null && !killed.Contains(m.InstanceId)))
         {

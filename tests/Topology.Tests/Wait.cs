@@ -11,16 +11,16 @@ internal static class Wait
     public static readonly TimeSpan Startup = TimeSpan.FromMinutes(3);
 
     /// <summary>Polls until there is a result. The timeout exception includes the reason from the last poll.</summary>
-    public static async Task<T> UntilAsync<T>(string what, TimeSpan limit, Func<Task<(T? Answer, string Reason)>> ask)
+    public static async Task<T> UntilAsync<T>(string description, TimeSpan timeout, Func<Task<(T? Result, string Reason)>> poll)
         where T : class
     {
         var reason = "never polled";
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < limit; await Task.Delay(100))
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < timeout; await Task.Delay(100))
         {
             try
             {
-                (var answer, reason) = await ask();
-                if (answer is not null) return answer;
+                (var result, reason) = await poll();
+                if (result is not null) return result;
             }
             catch (Exception e) when (e is HttpRequestException or TaskCanceledException or System.Text.Json.JsonException)
             {
@@ -28,9 +28,9 @@ internal static class Wait
             }
         }
 
-        throw new TimeoutException($"Timed out after {limit.TotalSeconds:0} s waiting for: {what}. Last status: {reason}");
+        throw new TimeoutException($"Timed out after {timeout.TotalSeconds:0} s waiting for: {description}. Last status: {reason}");
     }
 
-    public static Task<string> UntilTrueAsync(string what, TimeSpan limit, Func<string?> problem) =>
-        UntilAsync(what, limit, () => Task.FromResult(problem() is { } reason ? ((string?)null, reason) : ("yes", "")));
+    public static Task<string> UntilTrueAsync(string description, TimeSpan timeout, Func<string?> problem) =>
+        UntilAsync(description, timeout, () => Task.FromResult(problem() is { } reason ? ((string?)null, reason) : ("yes", "")));
 }

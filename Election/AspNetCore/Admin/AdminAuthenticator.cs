@@ -14,13 +14,13 @@ internal sealed class AdminAuthenticator(string token)
 {
     private const string BearerPrefix = "Bearer ";
 
-    private readonly GivenNumbers _nonces = new(BootClock.Instance);
+    private readonly NonceStore _nonces = new(BootClock.Instance);
 
     /// <summary>Issues a nonce that the client can use to sign one command.</summary>
-    public string IssueNonce() => _nonces.Next();
+    public string IssueNonce() => _nonces.Issue();
 
     /// <summary>Returns whether the request has the header that authorizes read-only requests.</summary>
-    public bool HasReadCode(HttpRequest request) => DrillProof.MayRead(request.Headers[DrillProof.ReadHeader], token);
+    public bool HasReadCode(HttpRequest request) => DrillProof.IsValidReadCode(request.Headers[DrillProof.ReadHeader], token);
 
     /// <summary>Returns whether the request is signed for this node. Consumes the nonce.</summary>
     public bool HasSignature(HttpRequest request, CandidateId node)
@@ -33,8 +33,8 @@ internal sealed class AdminAuthenticator(string token)
         }
 
         var target = $"{node.NodeId}#{node.InstanceId}";
-        var expected = DrillProof.CodeOf(token, nonce, target, request.GetEncodedPathAndQuery());
-        return _nonces.TryTake(nonce) && FixedTimeEquals(signature, expected);
+        var expected = DrillProof.ComputeSignature(token, nonce, target, request.GetEncodedPathAndQuery());
+        return _nonces.TryConsume(nonce) && FixedTimeEquals(signature, expected);
     }
 
     /// <summary>Returns whether the request carries the token itself as a bearer token.</summary>

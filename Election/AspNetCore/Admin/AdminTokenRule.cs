@@ -3,17 +3,17 @@ namespace AspireElection.AspNetCore.Admin;
 /// <summary>Validates admin tokens, which authorize failover tests.</summary>
 internal static class AdminTokenRule
 {
-    public const int Shortest = 16;
+    public const int MinLength = 16;
 
     /// <summary>Returns an error message that does not contain the token, or null if the token is valid.</summary>
     /// <param name="setting">The name of the setting that holds the token.</param>
     /// <param name="token">The token to validate.</param>
-    /// <param name="ofWorkers">
+    /// <param name="isSentInHeader">
     /// Whether the token is sent in an HTTP header, which drops leading and trailing whitespace.
     /// </param>
-    public static string? Problem(string setting, string token, bool ofWorkers) =>
-        token.Length < Shortest ? $"{setting} has {token.Length} characters; allowed: at least {Shortest}"
+    public static string? Validate(string setting, string token, bool isSentInHeader) =>
+        token.Length < MinLength ? $"{setting} has {token.Length} characters; allowed: at least {MinLength}"
         : token.Any(c => c is < ' ' or > '~') ? $"{setting} contains a character that is not printable ASCII; allowed: letters, digits, punctuation and spaces"
-        : ofWorkers && token != token.Trim() ? $"{setting} has leading or trailing whitespace; remove it"
+        : isSentInHeader && token != token.Trim() ? $"{setting} has leading or trailing whitespace; remove it"
         : null;
 }

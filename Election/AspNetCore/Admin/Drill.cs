@@ -7,19 +7,19 @@ namespace AspireElection.AspNetCore.Admin;
 internal sealed class Drill(TimeProvider clock) : IDisposable
 {
     private readonly Lock _gate = new();
-    private CancellationTokenSource _cutBegins = new();
+    private CancellationTokenSource _nextCut = new();
     private long _pausedUntil = long.MinValue;
     private long _cutUntil = long.MinValue;
 
     /// <summary>
     /// A token that is canceled when the next cut starts, to abort store calls that are already waiting.
     /// </summary>
-    public CancellationToken CutBegins
+    public CancellationToken NextCutToken
     {
         get
         {
             lock (_gate)
-                return _cutBegins.Token;
+                return _nextCut.Token;
         }
     }
 
@@ -35,43 +35,43 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
     public void Pause(TimeSpan duration)
     {
         lock (_gate)
-            _pausedUntil = After(duration);
+            _pausedUntil = TimestampAfter(duration);
     }
 
     public void Cut(TimeSpan duration)
     {
-        CancellationTokenSource begins;
+        CancellationTokenSource started;
         lock (_gate)
         {
-            _cutUntil = After(duration);
-            begins = _cutBegins;
-            _cutBegins = new CancellationTokenSource();
+            _cutUntil = TimestampAfter(duration);
+            started = _nextCut;
+            _nextCut = new CancellationTokenSource();
         }
 
-        begins.Cancel();
+        started.Cancel();
     }
 
     /// <exception cref="StoreUnavailableException">A cut is in progress.</exception>
-    public void ThrowIfCut() => ThrowUntil(_cutUntil, "disconnected this node from its store");
+    public void ThrowIfCut() => ThrowIfBefore(_cutUntil, "disconnected this node from its store");
 
     /// <exception cref="StoreUnavailableException">Renewals are paused, or a cut is in progress.</exception>
     public void ThrowIfPaused()
     {
         ThrowIfCut();
-        ThrowUntil(_pausedUntil, "paused this node's renewals and campaigns");
+        ThrowIfBefore(_pausedUntil, "paused this node's renewals and campaigns");
     }
 
-    public void Dispose() => _cutBegins.Dispose();
+    public void Dispose() => _nextCut.Dispose();
 
-    private long After(TimeSpan duration) => clock.GetTimestamp() + (long)(duration.TotalSeconds * clock.TimestampFrequency);
+    private long TimestampAfter(TimeSpan duration) => clock.GetTimestamp() + (long)(duration.TotalSeconds * clock.TimestampFrequency);
 
-    private void ThrowUntil(long timestamp, string what)
+    private void ThrowIfBefore(long timestamp, string effect)
     {
         lock (_gate)
         {
             var now = clock.GetTimestamp();
             if (now < timestamp)
-                throw new StoreUnavailableException(FormattableString.Invariant($"a failover test has {what} for another {clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
+                throw new StoreUnavailableException(FormattableString.Invariant($"a failover test has {effect} for another {clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
         }
     }
 }

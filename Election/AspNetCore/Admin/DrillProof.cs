@@ -23,25 +23,25 @@ internal static class DrillProof
     /// </summary>
     public const string ReadHeader = "Election-Reader";
 
-    private const int Length = 32;
+    private const int NonceLength = 32;
 
-    public static string NewNumber() => RandomNumberGenerator.GetHexString(Length, lowercase: true);
+    public static string CreateNonce() => RandomNumberGenerator.GetHexString(NonceLength, lowercase: true);
 
-    public static bool IsNumber(string text) => text.Length == Length && text.All(char.IsAsciiHexDigitLower);
+    public static bool IsNonce(string text) => text.Length == NonceLength && text.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Computes the HMAC that authorizes one command on one node.</summary>
     /// <param name="token">The shared admin token.</param>
-    /// <param name="number">The nonce that the node issued.</param>
+    /// <param name="nonce">The nonce that the node issued.</param>
     /// <param name="node">The target node, as <c>node#instance</c>.</param>
-    /// <param name="order">The path and query of the request.</param>
-    public static string CodeOf(string token, string number, string node, string order) => Convert.ToHexStringLower(
-        HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes($"{number}\n{node}\n{order}")));
+    /// <param name="pathAndQuery">The path and query of the request.</param>
+    public static string ComputeSignature(string token, string nonce, string node, string pathAndQuery) => Convert.ToHexStringLower(
+        HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes($"{nonce}\n{node}\n{pathAndQuery}")));
 
     /// <summary>Computes the value of <see cref="ReadHeader"/>, which depends only on the token.</summary>
-    public static string ReadCodeOf(string token) => Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), "read the election"u8));
+    public static string ComputeReadCode(string token) => Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), "read the election"u8));
 
-    public static bool MayRead(string? code, string token) =>
-        code is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(ReadCodeOf(token)));
+    public static bool IsValidReadCode(string? code, string token) =>
+        code is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(ComputeReadCode(token)));
 
     /// <summary>Fetches a nonce from a node and sends it a signed command.</summary>
     /// <returns>
@@ -49,22 +49,22 @@ internal static class DrillProof
     /// token.
     /// </returns>
     /// <exception cref="HttpRequestException">The node did not respond.</exception>
-    public static async Task<HttpStatusCode> SendAsync(HttpClient http, Uri place, string election, string order, string node, string token, CancellationToken cancellationToken, string root = "/election")
+    public static async Task<HttpStatusCode> SendAsync(HttpClient http, Uri baseAddress, string election, string pathAndQuery, string node, string token, CancellationToken cancellationToken, string root = "/election")
     {
-        string number;
-        using (var ask = new HttpRequestMessage(HttpMethod.Get, new Uri(place, $"{root}/{election}/number")))
+        string nonce;
+        using (var nonceRequest = new HttpRequestMessage(HttpMethod.Get, new Uri(baseAddress, $"{root}/{election}/number")))
         {
-            ask.Headers.Add(ReadHeader, ReadCodeOf(token));
-            using var given = await http.SendAsync(ask, cancellationToken);
-            number = given.StatusCode == HttpStatusCode.OK ? await given.Content.ReadAsStringAsync(cancellationToken) : "";
-            if (!IsNumber(number))
+            nonceRequest.Headers.Add(ReadHeader, ComputeReadCode(token));
+            using var nonceResponse = await http.SendAsync(nonceRequest, cancellationToken);
+            nonce = nonceResponse.StatusCode == HttpStatusCode.OK ? await nonceResponse.Content.ReadAsStringAsync(cancellationToken) : "";
+            if (!IsNonce(nonce))
                 return HttpStatusCode.NotFound;
         }
 
-        var to = new Uri(place, order);
-        using var request = new HttpRequestMessage(HttpMethod.Post, to);
-        request.Headers.Authorization = new(Scheme, $"{number}:{CodeOf(token, number, node, to.PathAndQuery)}");
-        using var answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-        return answer.StatusCode;
+        var uri = new Uri(baseAddress, pathAndQuery);
+        using var request = new HttpRequestMessage(HttpMethod.Post, uri);
+        request.Headers.Authorization = new(Scheme, $"{nonce}:{ComputeSignature(token, nonce, node, uri.PathAndQuery)}");
+        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+        return response.StatusCode;
     }
 }

@@ -6,7 +6,7 @@ namespace AspireElection.AspNetCore.Admin;
 /// <summary>
 /// Wraps a node's store and injects the faults of a failover test: a lost connection, or failing renewals.
 /// </summary>
-internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBehind(store.Kind)
+internal sealed class DrilledStore(IElectionStore store, Drill drill) : DelegatingStore(store.Kind)
 {
     public override string Promise => store.Promise;
 
@@ -14,37 +14,37 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBeh
 
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
-        var cut = drill.CutBegins;
+        var cut = drill.NextCutToken;
         // Otherwise a paused leader would campaign again immediately, and repeatedly win and lose the lease until the
         // pause ends.
         drill.ThrowIfPaused();
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cut);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cut);
         try
         {
-            return await store.AcquireAsync(candidacy, ends.Token);
+            return await store.AcquireAsync(candidacy, linked.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw CutOff();
+            throw CreateCutException();
         }
     }
 
     public override async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         drill.ThrowIfPaused();
-        var answer = await store.RenewAsync(term, leaseDuration, cancellationToken);
+        var result = await store.RenewAsync(term, leaseDuration, cancellationToken);
         // A renewal that was in flight when the fault started must lose its response.
         drill.ThrowIfPaused();
-        return answer;
+        return result;
     }
 
     public override async IAsyncEnumerable<Sighting> ObserveAsync(
         string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var cut = drill.CutBegins;
+        var cut = drill.NextCutToken;
         drill.ThrowIfCut();
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cut);
-        await using var sightings = store.ObserveAsync(election, ends.Token).GetAsyncEnumerator(ends.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cut);
+        await using var sightings = store.ObserveAsync(election, linked.Token).GetAsyncEnumerator(linked.Token);
         while (true)
         {
             try
@@ -54,7 +54,7 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBeh
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                throw CutOff();
+                throw CreateCutException();
             }
 
             yield return sightings.Current;
@@ -69,5 +69,5 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : StoreBeh
         return Task.FromResult(store);
     }
 
-    private static StoreUnavailableException CutOff() => new("a failover test has disconnected this node from its store");
+    private static StoreUnavailableException CreateCutException() => new("a failover test has disconnected this node from its store");
 }

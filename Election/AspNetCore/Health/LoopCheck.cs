@@ -8,15 +8,15 @@ namespace AspireElection.AspNetCore.Health;
 /// </summary>
 internal sealed class LoopCheck(Candidate candidate) : IHealthCheck
 {
-    private static readonly TimeSpan ShortestLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinStallTimeout = TimeSpan.FromSeconds(10);
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var limit = candidate.LeaseDuration * 3 > ShortestLimit ? candidate.LeaseDuration * 3 : ShortestLimit;
-        var silence = candidate.LoopSilence;
-        return Task.FromResult(silence < limit
+        var stallTimeout = candidate.LeaseDuration * 3 > MinStallTimeout ? candidate.LeaseDuration * 3 : MinStallTimeout;
+        var sinceLastLoop = candidate.TimeSinceLastLoop;
+        return Task.FromResult(sinceLastLoop < stallTimeout
             ? HealthCheckResult.Healthy()
             : HealthCheckResult.Unhealthy(string.Create(
-                CultureInfo.InvariantCulture, $"the election loop has been stalled for {silence.TotalSeconds:0.0} s")));
+                CultureInfo.InvariantCulture, $"the election loop has been stalled for {sinceLastLoop.TotalSeconds:0.0} s")));
     }
 }

@@ -13,9 +13,9 @@ internal sealed class StoreCheck(Candidate candidate) : IHealthCheck
         var outage = candidate.StoreOutage;
         if (outage == TimeSpan.Zero)
             return Task.FromResult(HealthCheckResult.Healthy());
-        var why = string.Create(
+        var description = string.Create(
             CultureInfo.InvariantCulture,
-            $"the {candidate.Store.Kind} store has been unavailable for {outage.TotalSeconds:0.0} s: {candidate.StoreTrouble}");
-        return Task.FromResult(outage >= candidate.LeaseDuration ? HealthCheckResult.Unhealthy(why) : HealthCheckResult.Degraded(why));
+            $"the {candidate.Store.Kind} store has been unavailable for {outage.TotalSeconds:0.0} s: {candidate.StoreError}");
+        return Task.FromResult(outage >= candidate.LeaseDuration ? HealthCheckResult.Unhealthy(description) : HealthCheckResult.Degraded(description));
     }
 }

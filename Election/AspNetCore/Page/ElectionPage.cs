@@ -29,27 +29,27 @@ internal sealed class ElectionPage : IAsyncDisposable
             .AddSingleton(host.GetRequiredService<ILoggerFactory>())
             .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
             .AddSingleton<TimeProvider>(BootClock.Instance)
-            .AddSingleton<Watches>()
+            .AddSingleton<ElectionMonitors>()
             .AddSingleton<NodeClient>()
-            .AddSingleton<NodeAnswers>()
+            .AddSingleton<WorkerDetailsPoller>()
             .AddSingleton<LeaderProbes>()
             .AddSingleton<LiveBoards>()
             .AddSingleton<AdminSession>()
-            .AddSingleton<SentForms>()
+            .AddSingleton<FormNonces>()
             .AddSingleton<DrillList>()
             .AddSingleton<DrillRunner>()
             .AddSingleton<Scorecards>()
             .BuildServiceProvider();
-        lifetime.ApplicationStarted.Register(() => Task.WhenAll(Loops().Select(l => l.StartAsync(CancellationToken.None))));
+        lifetime.ApplicationStarted.Register(() => Task.WhenAll(BackgroundServices().Select(l => l.StartAsync(CancellationToken.None))));
         lifetime.ApplicationStopped.Register(() => _services.DisposeAsync().AsTask());
-        lifetime.ApplicationStopping.Register(() => Task.WhenAll(Loops().Select(l => l.StopAsync(CancellationToken.None))));
+        lifetime.ApplicationStopping.Register(() => Task.WhenAll(BackgroundServices().Select(l => l.StopAsync(CancellationToken.None))));
     }
 
     public T Get<T>()
         where T : notnull => _services.GetRequiredService<T>();
 
     /// <summary>Renders a component as a complete HTML response.</summary>
-    public async Task<IResult> ShowAsync<T>(int status, params (string Name, object? Value)[] parameters)
+    public async Task<IResult> RenderAsync<T>(int status, params (string Name, object? Value)[] parameters)
         where T : IComponent
     {
         await using var renderer = new HtmlRenderer(_services, Get<ILoggerFactory>());
@@ -60,5 +60,5 @@ internal sealed class ElectionPage : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
-    private IEnumerable<BackgroundService> Loops() => [Get<Watches>(), Get<NodeAnswers>(), Get<LeaderProbes>(), .. Get<LiveBoards>().All];
+    private IEnumerable<BackgroundService> BackgroundServices() => [Get<ElectionMonitors>(), Get<WorkerDetailsPoller>(), Get<LeaderProbes>(), .. Get<LiveBoards>().All];
 }

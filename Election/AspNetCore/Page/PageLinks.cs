@@ -8,29 +8,29 @@ namespace AspireElection.Dashboard;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PageLinks
 {
-    public const string Incident = "incident.md";
+    public const string IncidentPath = "incident.md";
 
     /// <summary>Returns the link to the live view.</summary>
-    public static string Now(TimelineRange range) => range == TimelineRange.Default ? "./" : $"./?range={range.Name}";
+    public static string LiveView(TimelineRange range) => range == TimelineRange.Default ? "./" : $"./?range={range.Name}";
 
     /// <summary>Returns the link to the current view with another range, anchored at one election's timeline.</summary>
-    public static string Ranged(PageView view, TimelineRange range, string election) =>
-        (view.At is { } at ? Still(at, view.Election, range) : $"./?range={range.Name}") + $"#timeline-{election}";
+    public static string WithRange(PageView view, TimelineRange range, string election) =>
+        (view.At is { } at ? AtTime(at, view.Election, range) : $"./?range={range.Name}") + $"#timeline-{election}";
 
     /// <summary>Returns the link to the state at a past time.</summary>
-    public static string Still(DateTimeOffset at, string? election, TimelineRange range) =>
-        $"./?at={Milliseconds(at)}"
+    public static string AtTime(DateTimeOffset at, string? election, TimelineRange range) =>
+        $"./?at={FormatTime(at)}"
         + (election is null ? "" : $"&election={Uri.EscapeDataString(election)}")
         + (range == TimelineRange.Default ? "" : $"&range={range.Name}");
 
     /// <summary>Returns the link to the incident summary of the transition that started a term.</summary>
-    public static string IncidentOf(string election, long term) =>
-        $"{Incident}?election={Uri.EscapeDataString(election)}&term={term.ToString(CultureInfo.InvariantCulture)}";
+    public static string Incident(string election, long term) =>
+        $"{IncidentPath}?election={Uri.EscapeDataString(election)}&term={term.ToString(CultureInfo.InvariantCulture)}";
 
     /// <summary>
     /// Formats a time, rounded up to the millisecond. Rounding down would link to a time before the transition.
     /// </summary>
-    private static string Milliseconds(DateTimeOffset at) => at.UtcDateTime
+    private static string FormatTime(DateTimeOffset at) => at.UtcDateTime
         .AddTicks((TimeSpan.TicksPerMillisecond - at.UtcTicks % TimeSpan.TicksPerMillisecond) % TimeSpan.TicksPerMillisecond)
         .ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);
 }

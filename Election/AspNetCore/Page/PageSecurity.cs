@@ -9,7 +9,7 @@ internal static class PageSecurity
 
     public static void SecurePage(this RouteGroupBuilder group) => ((IEndpointConventionBuilder)group).Add(endpoint =>
     {
-        var answer = endpoint.RequestDelegate!;
+        var next = endpoint.RequestDelegate!;
         endpoint.RequestDelegate = http =>
         {
             var headers = http.Response.Headers;
@@ -17,7 +17,7 @@ internal static class PageSecurity
             headers.XContentTypeOptions = "nosniff";
             headers["Referrer-Policy"] = "no-referrer";
             headers.CacheControl = "no-cache";
-            return answer(http);
+            return next(http);
         };
     });
 }

@@ -14,33 +14,33 @@ internal sealed class PageSettings
     public required IReadOnlyList<string> Elections { get; init; }
 
     /// <summary>Returns the kind of an election's store.</summary>
-    public required Func<string, string> KindOf { get; init; }
+    public required Func<string, string> StoreKindOf { get; init; }
 
     /// <summary>Returns the location of an election's store, for display.</summary>
-    public required Func<string, string> PlaceOf { get; init; }
+    public required Func<string, string> StoreLocationOf { get; init; }
 
     /// <summary>Returns this host's candidate in an election. Null for the standalone page.</summary>
-    public Func<string, Candidate>? OwnNode { get; init; }
+    public Func<string, Candidate>? LocalCandidate { get; init; }
 
-    /// <summary>The authorization policy that a user must satisfy to control <see cref="OwnNode"/>.</summary>
+    /// <summary>The authorization policy that a user must satisfy to control <see cref="LocalCandidate"/>.</summary>
     public string? Policy { get; init; }
 
     /// <summary>Whether the page has a failover test section and its endpoints.</summary>
-    public bool HasDrills => OwnNode is null ? !IsPublic : Policy is not null;
+    public bool HasDrills => LocalCandidate is null ? !IsPublic : Policy is not null;
 
     /// <summary>The faults that the page offers.</summary>
-    public IReadOnlyList<DrillKind> Drills => OwnNode is null ? DrillKind.All : [DrillKind.Resign];
+    public IReadOnlyList<DrillKind> Drills => LocalCandidate is null ? DrillKind.Faults : [DrillKind.Resign];
 
     /// <summary>
     /// Whether other machines can reach the standalone page. If so, it has no failover tests and queries only the hosts
-    /// in <see cref="Asked"/>.
+    /// in <see cref="AllowedWorkerHosts"/>.
     /// </summary>
     public bool IsPublic { get; init; }
 
     /// <summary>
     /// The hosts on which workers may be queried. Loopback is also allowed unless the page is public.
     /// </summary>
-    public HostList Asked { get; init; } = HostList.None;
+    public HostList AllowedWorkerHosts { get; init; } = HostList.None;
 
     /// <summary>The tokens that enable failover tests. Either may be missing.</summary>
     public AdminTokens Admin { get; init; } = new(null, null);
@@ -49,5 +49,5 @@ internal sealed class PageSettings
     public AspireLink Aspire { get; init; } = new(null);
 
     /// <summary>Returns the command that starts the first node of an election, or null if there is none.</summary>
-    public Func<string, string?> HowToStart { get; init; } = static _ => null;
+    public Func<string, string?> StartCommandOf { get; init; } = static _ => null;
 }

@@ -11,41 +11,41 @@ namespace AspireElection.Dashboard;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, string? Election = null)
 {
-    private const int LongestEcho = 60;
+    private const int MaxEchoLength = 60;
 
-    private static readonly string[] Moments =
+    private static readonly string[] TimeFormats =
     [
         "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", "yyyy-MM-dd HH:mmK",
     ];
 
     /// <summary>A one-line error if the query string is invalid; otherwise null.</summary>
-    public string? Problem { get; private init; }
+    public string? Error { get; private init; }
 
     public static PageView Read(IQueryCollection query, IReadOnlyList<string> elections, DateTimeOffset now)
     {
         var view = new PageView(TimelineRange.Default);
-        if (TimelineRange.Named(query["range"]) is not { } range)
-            return view.With($"range is '{Shorten(query["range"])}'; allowed: {string.Join(", ", TimelineRange.All.Select(r => r.Name))}");
+        if (TimelineRange.Find(query["range"]) is not { } range)
+            return view.WithError($"range is '{Truncate(query["range"])}'; allowed: {string.Join(", ", TimelineRange.All.Select(r => r.Name))}");
         view = view with { Range = range };
         var election = (string?)query["election"];
         if (!string.IsNullOrEmpty(election) && !elections.Contains(election))
-            return view.With($"election is '{Shorten(election)}'; this page shows: {string.Join(", ", elections)}");
-        var told = (string?)query["at"];
-        if (string.IsNullOrEmpty(told))
+            return view.WithError($"election is '{Truncate(election)}'; this page shows: {string.Join(", ", elections)}");
+        var atText = (string?)query["at"];
+        if (string.IsNullOrEmpty(atText))
             return view;
-        if (Moment(told) is not { } at || at.Year < 2000)
-            return view.With(FormattableString.Invariant($"at is '{Shorten(told)}'; allowed: a time such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} (UTC unless it has an offset)"));
+        if (ParseTime(atText) is not { } at || at.Year < 2000)
+            return view.WithError(FormattableString.Invariant($"at is '{Truncate(atText)}'; allowed: a time such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} (UTC unless it has an offset)"));
         if (at > now)
-            return view.With(FormattableString.Invariant($"at is '{Shorten(told)}', which is in the future; the current time is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
+            return view.WithError(FormattableString.Invariant($"at is '{Truncate(atText)}', which is in the future; the current time is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
         return view with { At = at, Election = string.IsNullOrEmpty(election) ? null : election };
     }
 
-    private PageView With(string problem) => this with { Problem = $"Invalid query parameter: {problem}. Showing the live view instead." };
+    private PageView WithError(string error) => this with { Error = $"Invalid query parameter: {error}. Showing the live view instead." };
 
-    private static DateTimeOffset? Moment(string text) => DateTimeOffset.TryParseExact(
+    private static DateTimeOffset? ParseTime(string text) => DateTimeOffset.TryParseExact(
         // Query string decoding turns the plus sign of a UTC offset into a space.
         text.Length > 16 && text[^6] == ' ' ? $"{text[..^6]}+{text[^5..]}" : text,
-        Moments, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var at) ? at : null;
+        TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var at) ? at : null;
 
-    private static string Shorten(string? text) => text is { Length: > LongestEcho } ? text[..LongestEcho] + "…" : text ?? "";
+    private static string Truncate(string? text) => text is { Length: > MaxEchoLength } ? text[..MaxEchoLength] + "…" : text ?? "";
 }

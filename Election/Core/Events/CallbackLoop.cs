@@ -3,32 +3,32 @@ using AspireElection.Telemetry;
 namespace AspireElection;
 
 /// <summary>Invokes the application's callbacks one at a time, outside the election's loops.</summary>
-/// <param name="with">The candidate's context.</param>
+/// <param name="context">The candidate's context.</param>
 /// <param name="changes">The changes to report.</param>
 /// <param name="callbacks">The application's callbacks.</param>
-/// <param name="stands">Whether the node still campaigns. If it does not, it never becomes a follower.</param>
-internal sealed class CallbackLoop(ElectionContext with, Subscription<ElectionChange> changes, ElectionCallbacks callbacks, Func<bool> stands)
+/// <param name="isContending">Whether the node still campaigns. If it does not, it never becomes a follower.</param>
+internal sealed class CallbackLoop(ElectionContext context, Subscription<ElectionChange> changes, ElectionCallbacks callbacks, Func<bool> isContending)
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private Task _running = Task.CompletedTask;
-    private bool _follows;
+    private bool _isFollower;
 
     /// <summary>Starts the loop, which ends after it has reported the last change.</summary>
-    public void Start() => _running = with.Threads.Start(RunAsync);
+    public void Start() => _running = context.Threads.Start(RunAsync);
 
     /// <summary>
     /// Waits briefly for the loop. A callback that blocks, perhaps on this very stop, must not block shutdown.
     /// </summary>
-    public async Task EndAsync()
+    public async Task StopAsync()
     {
         try
         {
-            await _running.WaitAsync(Limit, with.Clock);
+            await _running.WaitAsync(StopTimeout, context.Clock);
         }
         catch (TimeoutException exception)
         {
-            ElectionLog.CallbackFailed(with.Logger, with.Election, exception);
+            ElectionLog.CallbackFailed(context.Logger, context.Election, exception);
         }
     }
 
@@ -36,10 +36,10 @@ internal sealed class CallbackLoop(ElectionContext with, Subscription<ElectionCh
     {
         using var subscribed = changes;
         while (await changes.WaitAsync(CancellationToken.None) && changes.TryRead(out var change))
-            Tell(change);
+            Dispatch(change);
     }
 
-    private void Call(Action callback)
+    private void Invoke(Action callback)
     {
         try
         {
@@ -47,39 +47,39 @@ internal sealed class CallbackLoop(ElectionContext with, Subscription<ElectionCh
         }
         catch (Exception exception)
         {
-            ElectionLog.CallbackFailed(with.Logger, with.Election, exception);
+            ElectionLog.CallbackFailed(context.Logger, context.Election, exception);
         }
     }
 
     /// <summary>Returns true if observing this leader turns the node into a follower.</summary>
-    private bool Follows(Leader leader)
+    private bool TryBecomeFollower(Leader leader)
     {
-        if (_follows || !stands() || leader.IsOf(with.Node.Id))
+        if (_isFollower || !isContending() || leader.Matches(context.Node.Id))
             return false;
-        return _follows = true;
+        return _isFollower = true;
     }
 
-    private void Tell(ElectionChange change)
+    private void Dispatch(ElectionChange change)
     {
         switch (change)
         {
             case ElectionChange.BecameLeader won:
-                _follows = false;
-                Call(() => callbacks.BecameLeader?.Invoke(won.Leadership));
+                _isFollower = false;
+                Invoke(() => callbacks.BecameLeader?.Invoke(won.Leadership));
                 break;
             case ElectionChange.LostLeadership lost:
-                Call(() => callbacks.LostLeadership?.Invoke(lost.Leadership, lost.Reason));
+                Invoke(() => callbacks.LostLeadership?.Invoke(lost.Leadership, lost.Reason));
                 break;
             case ElectionChange.NewLeader seen:
-                Call(() => callbacks.NewLeader?.Invoke(seen.Leader));
-                if (Follows(seen.Leader))
-                    Call(() => callbacks.BecameFollower?.Invoke(seen.Leader));
+                Invoke(() => callbacks.NewLeader?.Invoke(seen.Leader));
+                if (TryBecomeFollower(seen.Leader))
+                    Invoke(() => callbacks.BecameFollower?.Invoke(seen.Leader));
                 break;
-            case ElectionChange.LeaderAgain again when Follows(again.Leader):
-                Call(() => callbacks.BecameFollower?.Invoke(again.Leader));
+            case ElectionChange.LeaderAgain again when TryBecomeFollower(again.Leader):
+                Invoke(() => callbacks.BecameFollower?.Invoke(again.Leader));
                 break;
             case ElectionChange.Leaderless:
-                _follows = false;
+                _isFollower = false;
                 break;
         }
     }

@@ -14,7 +14,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
 
     private readonly LocalLeaderMonitor? _localLeader = shared is null || context.Node.IsObserver
         ? null
-        : new LocalLeaderMonitor(shared, context.Node.Id, context.Times.Trust, context.Clock);
+        : new LocalLeaderMonitor(shared, context.Node.Id, context.Times.TrustDuration, context.Clock);
 
     private Announcements? _announcements = shared;
     private FanOut<ElectionChange>? _changes;
@@ -32,9 +32,9 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
             // A term that started before the channel existed has not been announced yet.
             if (Node.Leadership is { } held)
             {
-                created.Lead(Node.AsLeader(held));
+                created.PublishLeader(Node.AsLeader(held));
                 if (!held.IsTrusted)
-                    created.End(held.Token);
+                    created.EndTerm(held.Token);
             }
 
             return created;
@@ -75,15 +75,15 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
         _localLeader is { } monitor ? context.Threads.Start(() => monitor.RunAsync(stopping)) : Task.CompletedTask;
 
     /// <summary>Whether the leader runs in this process and has stopped announcing heartbeats.</summary>
-    public bool MissesHeartbeatsOf(Leader leader) => _localLeader?.Misses(leader) == true;
+    public bool MissesHeartbeatsOf(Leader leader) => _localLeader?.IsUnresponsive(leader) == true;
 
     public void CampaignStarted(string guarantee) =>
-        ElectionLog.Stands(context.Logger, Node.Id.NodeId, context.Election, context.Store.Kind, guarantee);
+        ElectionLog.CampaignStarted(context.Logger, Node.Id.NodeId, context.Election, context.Store.Kind, guarantee);
 
     public void BecameLeader(Leadership leadership) =>
         Publish(new ElectionChange.BecameLeader(context.Clock.GetUtcNow(), leadership));
 
-    public void Announce(Leadership leadership) => Volatile.Read(ref _announcements)?.Lead(Node.AsLeader(leadership));
+    public void Announce(Leadership leadership) => Volatile.Read(ref _announcements)?.PublishLeader(Node.AsLeader(leadership));
 
     public void RecordTermStart(Leadership leadership, Succession succession)
     {
@@ -94,10 +94,10 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
     public void Renewed(Leadership leadership)
     {
         ElectionLog.Renewed(context.Logger, context.Election, leadership.Token);
-        Volatile.Read(ref _announcements)?.Beat(Node.AsLeader(leadership));
+        Volatile.Read(ref _announcements)?.PublishHeartbeat(Node.AsLeader(leadership));
     }
 
-    public void WithdrawAnnouncement(Leadership leadership) => Volatile.Read(ref _announcements)?.End(leadership.Token);
+    public void WithdrawAnnouncement(Leadership leadership) => Volatile.Read(ref _announcements)?.EndTerm(leadership.Token);
 
     public void LostLeadership(Leadership leadership, LossReason reason, DateTimeOffset at)
     {
@@ -134,7 +134,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
     public Task CompleteAsync()
     {
         Changes.Complete();
-        return _callbacks?.EndAsync() ?? Task.CompletedTask;
+        return _callbacks?.StopAsync() ?? Task.CompletedTask;
     }
 
     private void Publish(ElectionChange change) => Volatile.Read(ref _changes)?.Publish(change);

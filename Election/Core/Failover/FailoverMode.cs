@@ -1,4 +1,4 @@
-using AspireElection.Neighbours;
+using AspireElection.Failover;
 using AspireElection.Stores;
 using AspireElection.Timing;
 
@@ -10,16 +10,16 @@ namespace AspireElection;
 internal readonly record struct FailoverMode(bool OnProcessExit, bool? OnDisconnect)
 {
     /// <summary>The name by which other nodes watch this process, or null if they do not.</summary>
-    public string? LivenessSocketName => OnProcessExit ? LifeSocket.Name : null;
+    public string? LivenessSocketName => OnProcessExit ? LivenessSocket.Name : null;
 
     public static FailoverMode Of(
         ElectionOptions options, IElectionStore store, ElectionThreads threads, CandidatePurpose purpose)
     {
         // The nodes of a simulation or of the warm-up have no separate processes to watch.
-        var isRealNode = threads == ElectionThreads.OfProcess && purpose != CandidatePurpose.WarmUp;
+        var isRealNode = threads == ElectionThreads.Default && purpose != CandidatePurpose.WarmUp;
         var leaseOutlivesProcess = !StoreCapabilities.Of(store).LeaseEndsWithProcess;
         return new FailoverMode(
-            options is { ReplacesDeadAtOnce: true, Observer: false } && isRealNode && leaseOutlivesProcess,
+            options is { FailoverOnProcessExit: true, Observer: false } && isRealNode && leaseOutlivesProcess,
             options.FailoverOnDisconnect ?? (options.ReplacesDisconnectedAtOnce ? true : null));
     }
 }

@@ -1,5 +1,5 @@
+using AspireElection.Failover;
 using AspireElection.History;
-using AspireElection.Neighbours;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -13,7 +13,7 @@ namespace AspireElection;
 /// A follower that sees the leader's process exit releases exactly that leader's term, and the store then elects a
 /// successor as after any release. This is safe because a process that has exited cannot act as a leader.
 /// </remarks>
-internal sealed class FailoverPolicy(ElectionContext context, SeatObserver observer, FailoverMode mode)
+internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver observer, FailoverMode mode)
     : ICandidacyListener
 {
     private string? _watchedProcess;
@@ -36,28 +36,28 @@ internal sealed class FailoverPolicy(ElectionContext context, SeatObserver obser
     {
         if (!mode.OnProcessExit || leader.Incarnation == context.Node.Id.Incarnation)
             return;
-        var socketName = LifeSocket.In(leader.Incarnation);
+        var socketName = LivenessSocket.NameIn(leader.Incarnation);
         if (Interlocked.Exchange(ref _watchedProcess, socketName) is { } previous && previous != socketName)
-            DeathWatch.Leave(previous, this);
+            ProcessExitWatch.Unsubscribe(previous, this);
         if (socketName is not null)
-            DeathWatch.Follow(socketName, this);
+            ProcessExitWatch.Subscribe(socketName, this);
     }
 
     public void StopWatchingProcess()
     {
         if (_watchedProcess is { } socketName)
-            DeathWatch.Leave(socketName, this);
+            ProcessExitWatch.Unsubscribe(socketName, this);
     }
 
     /// <summary>Called when the process that owns this liveness socket has exited.</summary>
     public void OnProcessExited(string socketName)
     {
-        if (_isDisabled || observer.Last?.Leader is not { } leader || LifeSocket.In(leader.Incarnation) != socketName)
+        if (_isDisabled || observer.Last?.Leader is not { } leader || LivenessSocket.NameIn(leader.Incarnation) != socketName)
             return;
         // The cause is recorded even if another follower releases the lease, because this node may be the successor.
-        observer.SawEnd(leader.Term, "died");
+        observer.RecordFailure(leader.Term, "died");
         if (TryStartFailover())
-            _ = Apart.Start(() => ReleaseTermOfAsync(leader));
+            _ = DetachedTask.Start(() => ReleaseTermOfAsync(leader));
     }
 
     /// <summary>Describes how the previous term ended, for the history and for telemetry.</summary>
@@ -67,12 +67,12 @@ internal sealed class FailoverPolicy(ElectionContext context, SeatObserver obser
     /// </remarks>
     public Succession SuccessionAt(Grant grant)
     {
-        var seen = observer.Before(grant);
+        var seen = observer.GetSuccession(grant);
         var hasExited = mode.OnProcessExit &&
-            seen is { Ended: null, Previous: { } previous } &&
-            LifeSocket.In(previous.Incarnation) is { } socketName &&
-            DeathWatch.IsGone(socketName);
-        return hasExited ? seen with { Ended = "died" } : seen;
+            seen is { EndReason: null, Previous: { } previous } &&
+            LivenessSocket.NameIn(previous.Incarnation) is { } socketName &&
+            ProcessExitWatch.HasExited(socketName);
+        return hasExited ? seen with { EndReason = "died" } : seen;
     }
 
     public void Doubt() => context.Node.Doubt();
@@ -88,12 +88,12 @@ internal sealed class FailoverPolicy(ElectionContext context, SeatObserver obser
     {
         if (_isDisabled || !TryStartFailover())
             return false;
-        observer.SawEnd(leader.Term, "disconnected");
-        ElectionLog.ReplacesDisconnected(context.Logger, leader.NodeId, context.Election, leader.Term);
+        observer.RecordFailure(leader.Term, "disconnected");
+        ElectionLog.FailoverOnDisconnect(context.Logger, leader.NodeId, context.Election, leader.Term);
         return true;
     }
 
-    public void CannotReplace(string error) => ElectionLog.CannotReplace(context.Logger, context.Election, error);
+    public void CannotReplace(string error) => ElectionLog.FailoverOnDisconnectUnavailable(context.Logger, context.Election, error);
 
     /// <summary>
     /// Refuses an early failover within one lease duration of the previous crash. Whatever crashed one leader may crash
@@ -103,17 +103,17 @@ internal sealed class FailoverPolicy(ElectionContext context, SeatObserver obser
     {
         var now = context.Clock.GetTimestamp();
         var previous = Interlocked.Exchange(ref _lastFailoverAt, now);
-        return previous == long.MinValue || now - previous >= context.Times.Lease.ToTicksOf(context.Clock);
+        return previous == long.MinValue || now - previous >= context.Times.LeaseDuration.ToTicksOf(context.Clock);
     }
 
     private async Task ReleaseTermOfAsync(Leader exited)
     {
         try
         {
-            using var timeout = new CancellationTokenSource(context.Times.Lease, context.Clock);
+            using var timeout = new CancellationTokenSource(context.Times.LeaseDuration, context.Clock);
             var term = new Term(context.Election, new CandidateId(exited.NodeId, exited.Incarnation), exited.Term);
             await context.Store.ReleaseAsync(term, timeout.Token);
-            ElectionLog.ReplacesDead(context.Logger, exited.NodeId, context.Election, exited.Term);
+            ElectionLog.FailoverOnProcessExit(context.Logger, exited.NodeId, context.Election, exited.Term);
         }
         catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
         {

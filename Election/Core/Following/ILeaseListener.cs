@@ -1,7 +1,7 @@
 namespace AspireElection;
 
-/// <summary>Receives the states of the lease that a <see cref="SeatObserver"/> accepts as current.</summary>
+/// <summary>Receives the states of the lease that a <see cref="LeaseObserver"/> accepts as current.</summary>
 internal interface ILeaseListener
 {
-    void OnLeaseObserved(Sighting sighting, SeatChange change);
+    void OnLeaseObserved(Sighting sighting, LeaseChange change);
 }

@@ -3,22 +3,22 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>Sends this node's heartbeats, and keeps the member list that the store returns.</summary>
-internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource source)
+internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource source)
 {
     /// <summary>
     /// The delay of the heartbeat after a release, so that it does not compete with the successor's acquisition.
     /// </summary>
-    private static readonly TimeSpan AfterHandOver = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan DelayAfterRelease = TimeSpan.FromMilliseconds(20);
 
-    private readonly LivingMembers _members = new(with.Clock);
-    private readonly MemberRemoval _removal = new(with);
-    private readonly Wake _wake = new(with.Clock, with.Times.Slice) { Slack = with.Times.Slack.ToTicksOf(with.Clock) };
-    private (Role Role, int Priority, string? Address)? _said;
-    private CancellationTokenSource? _beating;
-    private volatile bool _sayNow;
-    private volatile bool _stops;
-    private long _compareAt = long.MaxValue;
-    private long _turnedAt = with.Clock.GetTimestamp();
+    private readonly MemberLiveness _members = new(context.Clock);
+    private readonly MemberRemoval _removal = new(context);
+    private readonly WakeSignal _wake = new(context.Clock, context.Times.ClockCheckInterval) { Slack = context.Times.Slack.ToTicksOf(context.Clock) };
+    private (Role Role, int Priority, string? Address)? _lastSent;
+    private CancellationTokenSource? _request;
+    private volatile bool _isRefreshRequested;
+    private volatile bool _isStopped;
+    private long _checkForChangeAt = long.MaxValue;
+    private long _lastIterationAt = context.Clock.GetTimestamp();
     private long _roundTripTicks = -1;
 
     public IReadOnlyList<Member> Members => _members.All;
@@ -33,18 +33,18 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
     public TimeSpan? RoundTrip => Volatile.Read(ref _roundTripTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
 
     /// <summary>The timestamp of the last attempt to send a heartbeat.</summary>
-    public long TurnedAt => Volatile.Read(ref _turnedAt);
+    public long LastIterationAt => Volatile.Read(ref _lastIterationAt);
 
-    private LeadershipTimes Times => with.Times;
+    private ElectionDurations Times => context.Times;
 
-    private TimeProvider Clock => with.Clock;
+    private TimeProvider Clock => context.Clock;
 
     private TimeSpan Period => Times.HeartbeatPeriod;
 
     /// <summary>Sends a heartbeat immediately, because this node's role or priority has changed.</summary>
     public void Refresh()
     {
-        _sayNow = true;
+        _isRefreshRequested = true;
         _wake.Set();
     }
 
@@ -56,10 +56,10 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
     /// retry period, because every follower is briefly a candidate during a handover, which is not worth two heartbeats
     /// each.
     /// </remarks>
-    public void RefreshSoon() => SayChangesAfter(Times.RetryPeriod * (1 + with.Random.NextDouble()) / 2);
+    public void RefreshSoon() => SendChangesAfter(Times.RetryPeriod * (1 + context.Random.NextDouble()) / 2);
 
     /// <summary>Schedules the heartbeat that reports a released lease.</summary>
-    public void GaveBack() => SayChangesAfter(AfterHandOver);
+    public void RefreshAfterRelease() => SendChangesAfter(DelayAfterRelease);
 
     /// <summary>Queries the store for a candidate that joined after the last heartbeat.</summary>
     public async Task<bool> HasNewcomerAsync(CandidateId self)
@@ -68,12 +68,12 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
         {
             // Read before the query, because a concurrent heartbeat may add the newcomer to the list.
             var before = Members;
-            var now = await with.Store.ListAsync(with.Election, CancellationToken.None).Within(Times.RetryPeriod, Clock);
+            var now = await context.Store.ListAsync(context.Election, CancellationToken.None).WithTimeout(Times.RetryPeriod, Clock);
             return now.Any(m => m.Id != self && m.Role != Role.Observer && before.All(known => known.Id != m.Id));
         }
         catch (Exception exception)
         {
-            with.Health.Failed(exception);
+            context.Health.RecordFailure(exception);
             return false;
         }
     }
@@ -81,24 +81,24 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
     /// <summary>Sends heartbeats until <see cref="Stop"/> is called.</summary>
     public async Task RunAsync()
     {
-        await with.Threads.OffTheCallerAsync();
+        await context.Threads.YieldAsync();
         var (next, woken) = (0L, false);
-        while (!_stops)
+        while (!_isStopped)
         {
             if (IsDue(woken ? next : next - _wake.Slack))
-                next = await BeatAsync();
-            var removalAt = Removes ? _removal.DueAt : long.MaxValue;
+                next = await SendAsync();
+            var removalAt = RemovesStaleMembers ? _removal.DueAt : long.MaxValue;
             // Stop sets the signal, so this wait cannot miss it.
-            woken = await _wake.WaitUntilAsync(Math.Min(Math.Min(next, removalAt), Interlocked.Read(ref _compareAt)));
+            woken = await _wake.WaitUntilAsync(Math.Min(Math.Min(next, removalAt), Interlocked.Read(ref _checkForChangeAt)));
         }
     }
 
     /// <summary>Cancels the heartbeat in flight. Only <see cref="LeaveAsync"/> sends a request after this.</summary>
     public void Stop()
     {
-        _stops = true;
+        _isStopped = true;
         Interlocked.MemoryBarrier();
-        _beating?.Cancel();
+        _request?.Cancel();
         _wake.Set();
     }
 
@@ -106,65 +106,65 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
     {
         try
         {
-            var me = source.Describe();
+            var self = source.Describe();
             // Leaving is best effort: an unavailable store must not delay shutdown.
-            using var limit = new CancellationTokenSource(RequestBound.Leaving, Clock);
-            await with.Store.LeaveAsync(me.Election, me.Id, limit.Token).Within(RequestBound.Leaving, Clock);
+            using var timeout = new CancellationTokenSource(RequestTimeout.Cleanup, Clock);
+            await context.Store.LeaveAsync(self.Election, self.Id, timeout.Token).WithTimeout(RequestTimeout.Cleanup, Clock);
         }
         catch (Exception exception)
         {
             // The leader removes this member after the node timeout anyway.
-            with.Health.Failed(exception);
+            context.Health.RecordFailure(exception);
         }
     }
 
     /// <summary>Sends a heartbeat, and returns the timestamp at which the next one is due.</summary>
-    private async Task<long> BeatAsync()
+    private async Task<long> SendAsync()
     {
         // The first period is random. Otherwise nodes that start together would send their heartbeats at the same
         // instant, and delay the leader's renewal.
-        var next = Clock.After(_said is null ? Period * with.Random.NextDouble() : Period);
-        Volatile.Write(ref _turnedAt, Clock.GetTimestamp());
+        var next = Clock.After(_lastSent is null ? Period * context.Random.NextDouble() : Period);
+        Volatile.Write(ref _lastIterationAt, Clock.GetTimestamp());
         // Not disposed, because another thread may cancel it just as the request completes. It is reused until a
         // heartbeat succeeds: one that timed out may still be queued, and must not be sent after the node has left.
-        var beating = _beating ?? new CancellationTokenSource();
-        Interlocked.Exchange(ref _beating, beating);
+        var request = _request ?? new CancellationTokenSource();
+        Interlocked.Exchange(ref _request, request);
         try
         {
             // Checked after the source is published, so that a concurrent Stop is never missed.
-            if (_stops)
+            if (_isStopped)
                 return next;
-            _sayNow = false;
+            _isRefreshRequested = false;
             var isDue = _removal.TakeDue();
-            var said = source.Describe();
+            var self = source.Describe();
             var sent = Clock.GetTimestamp();
-            var members = await with.Store.HeartbeatAsync(said, beating.Token).Within(Times.MembersBound, Clock, beating.Token);
-            with.Health.HeartbeatEnded(wasRefused: false);
-            if (members is not RecalledMembers)
+            var members = await context.Store.HeartbeatAsync(self, request.Token).WithTimeout(Times.MembershipTimeout, Clock, request.Token);
+            context.Health.RecordHeartbeat(wasRefused: false);
+            if (members is not CachedMembers)
             {
                 Volatile.Write(ref _roundTripTicks, Clock.GetElapsedTime(sent).Ticks);
-                with.Health.Reached();
+                context.Health.RecordSuccess();
             }
 
-            _said = WhatSays(said);
-            _members.Hear(members, Period * 2);
+            _lastSent = AdvertisedStateOf(self);
+            _members.Update(members, Period * 2);
             source.OnMembersUpdated();
-            var removed = Removes ? await _removal.RunAsync(isDue, _turnedAt, beating.Token) : 0;
-            _beating = null;
+            var removed = RemovesStaleMembers ? await _removal.RunAsync(isDue, _lastIterationAt, request.Token) : 0;
+            _request = null;
             // Refresh this node's list immediately. Other nodes see the removal with their next heartbeat.
             if (removed > 0)
                 return Clock.GetTimestamp();
-            _removal.Plan(_members, said.Id);
+            _removal.Schedule(_members, self.Id);
             return next;
         }
-        catch (OperationCanceledException) when (_stops)
+        catch (OperationCanceledException) when (_isStopped)
         {
             return next;
         }
         catch (Exception exception)
         {
-            with.Health.HeartbeatEnded(wasRefused: exception is StoreUnavailableException);
-            with.Health.Failed(exception);
+            context.Health.RecordHeartbeat(wasRefused: exception is StoreUnavailableException);
+            context.Health.RecordFailure(exception);
             return Clock.After(Times.RetryPeriod);
         }
     }
@@ -172,28 +172,28 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
     /// <summary>Whether a heartbeat is due, either by schedule or because this node's state has changed.</summary>
     private bool IsDue(long next)
     {
-        if (_sayNow || Clock.GetTimestamp() >= (Removes ? Math.Min(next, _removal.DueAt) : next))
+        if (_isRefreshRequested || Clock.GetTimestamp() >= (RemovesStaleMembers ? Math.Min(next, _removal.DueAt) : next))
             return true;
-        var compareAt = Interlocked.Read(ref _compareAt);
-        if (Clock.GetTimestamp() < compareAt)
+        var checkAt = Interlocked.Read(ref _checkForChangeAt);
+        if (Clock.GetTimestamp() < checkAt)
             return false;
-        Interlocked.CompareExchange(ref _compareAt, long.MaxValue, compareAt);
-        return SaysAnother();
+        Interlocked.CompareExchange(ref _checkForChangeAt, long.MaxValue, checkAt);
+        return HasChanged();
     }
 
-    private void SayChangesAfter(TimeSpan time)
+    private void SendChangesAfter(TimeSpan time)
     {
         var at = Clock.After(time);
-        if (at < Interlocked.Read(ref _compareAt))
-            Interlocked.Exchange(ref _compareAt, at);
+        if (at < Interlocked.Read(ref _checkForChangeAt))
+            Interlocked.Exchange(ref _checkForChangeAt, at);
         _wake.Set();
     }
 
-    private bool SaysAnother()
+    private bool HasChanged()
     {
         try
         {
-            return WhatSays(source.Describe()) != _said;
+            return AdvertisedStateOf(source.Describe()) != _lastSent;
         }
         catch (Exception)
         {
@@ -207,9 +207,9 @@ internal sealed class MemberHeartbeat(ElectionContext with, IHeartbeatSource sou
     /// The fields whose change triggers an early heartbeat. The term is not among them, because it changes on every
     /// follower at each handover.
     /// </summary>
-    private static (Role Role, int Priority, string? Address) WhatSays(Member self) =>
+    private static (Role Role, int Priority, string? Address) AdvertisedStateOf(Member self) =>
         (self.Role, self.Priority, self.Address);
 
     /// <summary>Whether this node removes members that crashed without leaving. Only the leader does.</summary>
-    private bool Removes => _said?.Role == Role.Leader;
+    private bool RemovesStaleMembers => _lastSent?.Role == Role.Leader;
 }

@@ -6,17 +6,17 @@ namespace AspireElection;
 /// Schedules the leader's removal of stale members, which runs with a heartbeat. The store decides which members are
 /// stale.
 /// </summary>
-internal sealed class MemberRemoval(ElectionContext with)
+internal sealed class MemberRemoval(ElectionContext context)
 {
     /// <summary>A margin for the rounding of timestamps in the stores.</summary>
-    private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan RoundingMargin = TimeSpan.FromMilliseconds(5);
 
-    private long _ranAt = with.Clock.GetTimestamp();
-    private bool _wasTooSoon;
+    private long _ranAt = context.Clock.GetTimestamp();
+    private bool _foundNothing;
 
     public long DueAt { get; private set; } = long.MaxValue;
 
-    private TimeProvider Clock => with.Clock;
+    private TimeProvider Clock => context.Clock;
 
     /// <summary>
     /// Returns whether a removal is due, and clears the schedule until the next member list arrives. That keeps an
@@ -33,13 +33,13 @@ internal sealed class MemberRemoval(ElectionContext with)
     /// Removes stale members if that is due, and otherwise once per node timeout, for records that the list does not
     /// show. Returns how many were removed.
     /// </summary>
-    public async ValueTask<int> RunAsync(bool isDue, long heartbeatBegan, CancellationToken stopping)
+    public async ValueTask<int> RunAsync(bool isDue, long heartbeatStartedAt, CancellationToken stopping)
     {
-        if (!isDue && Clock.GetElapsedTime(_ranAt) < with.Times.NodeTimeout)
+        if (!isDue && Clock.GetElapsedTime(_ranAt) < context.Times.NodeTimeout)
             return 0;
-        (_ranAt, _wasTooSoon) = (heartbeatBegan, isDue);
-        var removed = await with.Store.RemoveStaleAsync(with.Election, with.Times.NodeTimeout, stopping).Within(with.Times.MembersBound, Clock, stopping);
-        _wasTooSoon &= removed == 0;
+        (_ranAt, _foundNothing) = (heartbeatStartedAt, isDue);
+        var removed = await context.Store.RemoveStaleAsync(context.Election, context.Times.NodeTimeout, stopping).WithTimeout(context.Times.MembershipTimeout, Clock, stopping);
+        _foundNothing &= removed == 0;
         return removed;
     }
 
@@ -48,19 +48,19 @@ internal sealed class MemberRemoval(ElectionContext with)
     /// The stored timestamps may come from each member's clock, so this node's own measurement counts if it is longer.
     /// If the last removal found no stale member, the next one waits for a full heartbeat period.
     /// </remarks>
-    public void Plan(LivingMembers members, CandidateId self)
+    public void Schedule(MemberLiveness members, CandidateId self)
     {
         var (now, at) = (Clock.GetTimestamp(), long.MaxValue);
-        var heardAt = members.All.FirstOrDefault(m => m.Id == self)?.LastHeartbeat;
-        foreach (var (member, movedAt) in members.Heard)
+        var ownHeartbeat = members.All.FirstOrDefault(m => m.Id == self)?.LastHeartbeat;
+        foreach (var (member, advancedAt) in members.Heartbeats)
         {
             if (member.Id == self)
                 continue;
-            var known = now - movedAt;
-            var silence = heardAt is { } own ? Math.Max((own - member.LastHeartbeat).ToTicksOf(Clock), known) : known;
-            at = Math.Min(at, now + (with.Times.NodeTimeout + Rounding).ToTicksOf(Clock) - silence);
+            var measured = now - advancedAt;
+            var age = ownHeartbeat is { } own ? Math.Max((own - member.LastHeartbeat).ToTicksOf(Clock), measured) : measured;
+            at = Math.Min(at, now + (context.Times.NodeTimeout + RoundingMargin).ToTicksOf(Clock) - age);
         }
 
-        DueAt = _wasTooSoon ? Math.Max(at, _ranAt + (with.Times.HeartbeatPeriod - Rounding).ToTicksOf(Clock)) : at;
+        DueAt = _foundNothing ? Math.Max(at, _ranAt + (context.Times.HeartbeatPeriod - RoundingMargin).ToTicksOf(Clock)) : at;
     }
 }

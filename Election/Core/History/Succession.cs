@@ -20,13 +20,13 @@ internal sealed record Succession
     /// The transition reason if the previous term was seen to end early (<c>died</c> or <c>disconnected</c>);
     /// otherwise, null.
     /// </summary>
-    public string? Ended { get; init; }
+    public string? EndReason { get; init; }
 
     /// <summary>
     /// How much longer than <see cref="Leaderless"/> the gap may have been: the time from the previous leader's last
     /// sign of life to the end of its trust window. Null if the end of its term was observed.
     /// </summary>
-    public TimeSpan? Silence { get; init; }
+    public TimeSpan? Uncertainty { get; init; }
 
     /// <summary>
     /// How long there was no working leader, or null if neither a leader nor a free lease was observed.
@@ -37,14 +37,14 @@ internal sealed record Succession
     /// Whether <see cref="Leaderless"/> is only a lower bound, because the previous leader became unresponsive and may
     /// have stopped before its trust window ended.
     /// </summary>
-    public bool IsLeast { get; init; }
+    public bool IsLowerBound { get; init; }
 
     /// <inheritdoc cref="Grant.SinceSessionEnded"/>
     public TimeSpan SinceSessionEnded { get; init; }
 
     /// <summary>The time from sending the request that the store granted until leadership started.</summary>
-    public TimeSpan Granted { get; init; }
+    public TimeSpan GrantDuration { get; init; }
 
     /// <summary>The timestamp at which this node became the leader.</summary>
-    public long LeadsAt { get; init; }
+    public long LeadingSince { get; init; }
 }

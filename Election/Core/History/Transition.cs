@@ -22,7 +22,7 @@ public sealed record Transition
     /// </summary>
     public const int Kept = 400;
 
-    private const int MostSteps = 20;
+    private const int MaxSteps = 20;
 
     /// <summary>Gets the fencing token of the new term.</summary>
     public required long Term { get; init; }
@@ -75,7 +75,7 @@ public sealed record Transition
 
     /// <summary>Describes what happened to the previous leader, for the log.</summary>
     [JsonIgnore]
-    internal string EndingInWords => Reason switch
+    internal string EndingDescription => Reason switch
     {
         "died" => "exited",
         "lost" => "lost its lease",
@@ -84,7 +84,7 @@ public sealed record Transition
 
     /// <summary>Describes the time without a leader, for the log.</summary>
     [JsonIgnore]
-    internal string GapInWords => LeaderlessMs is { } gap
+    internal string GapDescription => LeaderlessMs is { } gap
         ? FormattableString.Invariant($"{gap / 1000:0.00}{(IsAtLeast ? FormattableString.Invariant($" to {(gap + SilenceMs) / 1000:0.00}") : "")} s")
         : "an unknown time";
 
@@ -105,14 +105,14 @@ public sealed record Transition
     internal static Transition? FromJson(string json)
     {
         // The serializer does not enforce nullable annotations on list elements.
-        if (ForeignJson.Parse(json, TransitionJson.Default.Transition) is not { } read || read.Steps.Any(s => s is null))
+        if (UntrustedJson.Parse(json, TransitionJson.Default.Transition) is not { } parsed || parsed.Steps.Any(s => s is null))
             return null;
-        return read with
+        return parsed with
         {
-            Node = ForeignText.Line(read.Node),
-            PreviousNode = ForeignText.Line(read.PreviousNode),
-            Reason = ForeignText.Line(read.Reason),
-            Steps = [.. read.Steps.Take(MostSteps).Select(s => s with { Name = ForeignText.Line(s.Name) })],
+            Node = UntrustedText.Line(parsed.Node),
+            PreviousNode = UntrustedText.Line(parsed.PreviousNode),
+            Reason = UntrustedText.Line(parsed.Reason),
+            Steps = [.. parsed.Steps.Take(MaxSteps).Select(s => s with { Name = UntrustedText.Line(s.Name) })],
         };
     }
 }

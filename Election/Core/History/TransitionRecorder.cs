@@ -8,15 +8,15 @@ namespace AspireElection.History;
 /// background: no drain, release or renewal waits for it, and a failure loses only history.
 /// </summary>
 internal sealed class TransitionRecorder(
-    ILedger ledger, LeadershipTimes times, TimeProvider clock, ElectionThreads threads, SemaphoreSlim turns, ILogger logger)
+    ILedger ledger, ElectionDurations times, TimeProvider clock, ElectionThreads threads, SemaphoreSlim throttle, ILogger logger)
 {
     private readonly Lock _gate = new();
-    private TermRecording? _newest;
+    private TermRecorder? _newest;
 
     /// <summary>
-    /// Whether the job scheduler calls <see cref="JobsBegin"/>. If not, work is considered to start with the term.
+    /// Whether the job scheduler calls <see cref="OnJobsStarted"/>. If not, work is considered to start with the term.
     /// </summary>
-    public bool TellsOfJobs { get; init; }
+    public bool IsNotifiedOfJobs { get; init; }
 
     /// <summary>Whether the leader has work other than jobs.</summary>
     public bool HasWork { get; init; }
@@ -24,32 +24,32 @@ internal sealed class TransitionRecorder(
     /// <summary>
     /// Starts recording in the background and returns a completed task, so that a drain never waits for the recording.
     /// </summary>
-    public Task BeginAsync(Leadership held)
+    public Task StartAsync(Leadership leadership)
     {
-        if (RecordingOf(held) is not { } recording)
+        if (GetRecorder(leadership) is not { } recorder)
             return Task.CompletedTask;
-        if (HasWork && !TellsOfJobs)
-            recording.JobsBegin();
-        recording.Start(TellsOfJobs || HasWork, threads);
+        if (HasWork && !IsNotifiedOfJobs)
+            recorder.OnJobsStarted();
+        recorder.Start(IsNotifiedOfJobs || HasWork, threads);
         return Task.CompletedTask;
     }
 
     /// <summary>
     /// Reports that the term's first job has started, or that all jobs are scheduled and none is due. Idempotent.
     /// </summary>
-    public void JobsBegin(Leadership held) => RecordingOf(held)?.JobsBegin();
+    public void OnJobsStarted(Leadership leadership) => GetRecorder(leadership)?.OnJobsStarted();
 
     /// <summary>
     /// Creates the term's recorder on first use, because jobs may start before the recording does. Returns null if a
     /// newer term has started.
     /// </summary>
-    private TermRecording? RecordingOf(Leadership held)
+    private TermRecorder? GetRecorder(Leadership leadership)
     {
         lock (_gate)
         {
-            if (_newest is null || _newest.Held.Token < held.Token)
-                _newest = new TermRecording(held, ledger, times, clock, turns, logger);
-            return _newest.Held == held ? _newest : null;
+            if (_newest is null || _newest.Leadership.Token < leadership.Token)
+                _newest = new TermRecorder(leadership, ledger, times, clock, throttle, logger);
+            return _newest.Leadership == leadership ? _newest : null;
         }
     }
 }

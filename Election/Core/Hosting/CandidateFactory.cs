@@ -15,19 +15,19 @@ namespace AspireElection.Hosting;
 /// <summary>Creates the candidate of an election from a host's services.</summary>
 internal static class CandidateFactory
 {
-    public static ILogger LoggerOf(IServiceProvider services) => services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election") ?? NullLogger.Instance;
+    public static ILogger CreateLogger(IServiceProvider services) => services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election") ?? NullLogger.Instance;
 
-    public static ElectionOptions OptionsOf(IServiceProvider services, string election) => services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election);
+    public static ElectionOptions GetOptions(IServiceProvider services, string election) => services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election);
 
     public static Candidate Create(IServiceProvider services, string election)
     {
-        var (options, logger) = (OptionsOf(services, election), LoggerOf(services));
+        var (options, logger) = (GetOptions(services, election), CreateLogger(services));
         // At build time the store and the jobs may lack their connection strings.
         if (BuildTool.IsRunning)
             return new Candidate(election, new InProcessStore(), options, logger);
         var store = services.GetKeyedService<IElectionStore>(election)
             ?? throw new InvalidOperationException($"Election '{election}' has no store: add one, such as .UseRedis() or .UseFile(folder).");
-        var candidate = new Candidate(election, services.GetKeyedService<StoreWrapper>(election)?.Around(store) ?? store, options, logger);
+        var candidate = new Candidate(election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger);
         var capabilities = StoreCapabilities.Of(store);
         candidate.JobClient.Startup = new HostStartup(services.GetService<IHostApplicationLifetime>(), capabilities.NeedsListener, BootClock.Instance);
         var jobs = services.GetKeyedServices<ILeaderJob>(election).ToList();
@@ -42,7 +42,7 @@ internal static class CandidateFactory
 
         var throttle = services.GetRequiredKeyedService<SemaphoreSlim>(nameof(TransitionRecorder));
         LeaderWork.AddTo(candidate, jobs, options, throttle, capabilities.JobClock ?? BootClock.Instance);
-        services.GetRequiredService<Rehearsal>().For(options);
+        services.GetRequiredService<WarmUp>().Register(options);
         return candidate;
     }
 }

@@ -180,9 +180,9 @@ public sealed class ElectionBuilder
             new ServiceGraph(Services, services),
             services.GetRequiredService<IServiceScopeFactory>(),
             services.GetRequiredService<IOptions<HostOptions>>().Value,
-            CandidateFactory.OptionsOf(services, Election).DrainLimit,
+            CandidateFactory.GetOptions(services, Election).DrainLimit,
             BootClock.Instance,
-            CandidateFactory.LoggerOf(services)));
+            CandidateFactory.CreateLogger(services)));
         Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) => new ServiceJob(services.GetRequiredKeyedService<HostedServices>(Election), position));
         return this;
     }

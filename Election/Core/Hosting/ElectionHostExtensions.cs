@@ -13,12 +13,12 @@ public static class ElectionHostExtensions
     /// <summary>
     /// Limits concurrent history requests, because hundreds of terms may start together and jobs take precedence.
     /// </summary>
-    private const int HistoryAtOnce = 8;
+    private const int MaxConcurrentHistoryRequests = 8;
 
     /// <summary>
     /// The shutdown time reserved after the drain for releasing the lease and stopping the host's other services.
     /// </summary>
-    private static readonly TimeSpan AfterDrain = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShutdownReserve = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Adds an election to the application. Its <see cref="Candidate"/> starts after the host has started, and resigns
@@ -60,11 +60,11 @@ public static class ElectionHostExtensions
     {
         services.AddOptions<ElectionOptions>(election).Configure(configure ?? (static _ => { })).ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ElectionOptions>, ElectionOptionsValidator>());
-        services.AddOptions<HostOptions>().PostConfigure<IOptionsMonitor<ElectionOptions>>((host, elections) => GiveTime(host, elections, election));
+        services.AddOptions<HostOptions>().PostConfigure<IOptionsMonitor<ElectionOptions>>((host, elections) => ExtendShutdownTimeout(host, elections, election));
         services.TryAddSingleton<Elections>();
         // Registered as an instance so that the host does not dispose it while a handover note is still being written.
-        services.TryAddKeyedSingleton<SemaphoreSlim>(nameof(TransitionRecorder), new SemaphoreSlim(HistoryAtOnce));
-        services.TryAddSingleton(static _ => new Rehearsal(BootClock.Instance, ElectionThreads.OfProcess));
+        services.TryAddKeyedSingleton<SemaphoreSlim>(nameof(TransitionRecorder), new SemaphoreSlim(MaxConcurrentHistoryRequests));
+        services.TryAddSingleton(static _ => new WarmUp(BootClock.Instance, ElectionThreads.Default));
         services.AddSingleton(new ElectionName(election));
         services.AddKeyedSingleton(election, (provider, _) => CandidateFactory.Create(provider, election));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ElectionService>());
@@ -88,13 +88,13 @@ public static class ElectionHostExtensions
             $"This host has no election '{election}'; it has: {string.Join(", ", services.GetServices<ElectionName>().Select(n => n.Value).DefaultIfEmpty("none"))}");
 
     /// <summary>Extends the host's shutdown timeout if it would interrupt the drain.</summary>
-    private static void GiveTime(HostOptions host, IOptionsMonitor<ElectionOptions> elections, string election)
+    private static void ExtendShutdownTimeout(HostOptions host, IOptionsMonitor<ElectionOptions> elections, string election)
     {
         try
         {
             var drain = elections.Get(election).DrainLimit;
             if (host.ShutdownTimeout <= drain)
-                host.ShutdownTimeout = drain + AfterDrain;
+                host.ShutdownTimeout = drain + ShutdownReserve;
         }
         catch (OptionsValidationException)
         {

@@ -7,7 +7,7 @@ namespace AspireElection.Hosting;
 /// Starts the elections after all other services, because the node's address is not known earlier. Resigns before other
 /// services stop, so that the successor takes over while this node still serves requests.
 /// </summary>
-internal sealed class ElectionService(Elections elections, Rehearsal rehearsal) : IHostedLifecycleService
+internal sealed class ElectionService(Elections elections, WarmUp warmUp) : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -28,14 +28,14 @@ internal sealed class ElectionService(Elections elections, Rehearsal rehearsal) 
             candidate.Lifetime.TryStart();
         }
 
-        rehearsal.Begin();
+        warmUp.Start();
         return Task.CompletedTask;
     }
 
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        rehearsal.Stop();
+        warmUp.Stop();
         try
         {
             await Task.WhenAll(elections.Candidates.Select(c => c.StopAsync())).WaitAsync(cancellationToken);

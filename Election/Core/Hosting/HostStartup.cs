@@ -10,13 +10,13 @@ namespace AspireElection.Hosting;
 /// <param name="clock">The clock for timeouts.</param>
 internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needsListener, TimeProvider clock)
 {
-    private static readonly TimeSpan UntilStarting = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan UntilStarted = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan UntilTerminated = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StartingTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan StartedTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TerminationDelay = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isStarting;
-    private volatile bool _wasSignalled;
+    private volatile bool _wasSignaled;
 
     public void OnStarting() => _isStarting = true;
 
@@ -48,12 +48,12 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
 
             await waiting;
         }
-        catch (OperationCanceledException) when (_wasSignalled)
+        catch (OperationCanceledException) when (_wasSignaled)
         {
             // The runtime ends the process when the signal handler returns. Throwing before that would print an
             // unhandled exception.
             await candidate.StopAsync(CancellationToken.None);
-            await Task.Delay(UntilTerminated, clock, CancellationToken.None);
+            await Task.Delay(TerminationDelay, clock, CancellationToken.None);
             throw;
         }
     }
@@ -64,7 +64,7 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
     private async Task<bool> ListensInTimeAsync(Task waiting)
     {
         var either = Task.WhenAny(waiting, _started.Task);
-        return await either.CompletesWithinAsync(UntilStarting, clock) || (_isStarting && await either.CompletesWithinAsync(UntilStarted, clock));
+        return await either.CompletesWithinAsync(StartingTimeout, clock) || (_isStarting && await either.CompletesWithinAsync(StartedTimeout, clock));
     }
 
     private void OnSignal(Candidate candidate)
@@ -72,7 +72,7 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
         // Once the host is starting, it handles the signals itself.
         if (_isStarting)
             return;
-        _wasSignalled = true;
+        _wasSignaled = true;
         candidate.StopAsync().GetAwaiter().GetResult();
     }
 }

@@ -16,20 +16,20 @@ internal static class LeaderWork
     public static void AddTo(Candidate candidate, IReadOnlyList<ILeaderJob> jobs, ElectionOptions options, SemaphoreSlim throttle, TimeProvider clock)
     {
         var (store, times, logger, migrator) = (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.JobClient.Migrator);
-        var runs = jobs.Select(job => new JobRun(job, store, candidate.Telemetry, clock, ElectionThreads.OfProcess, logger)).ToList();
+        var runs = jobs.Select(job => new JobRun(job, store, candidate.Telemetry, clock, ElectionThreads.Default, logger)).ToList();
         runs.ForEach(run => run.Settings.LogWarnings(candidate.Election));
-        var recorder = new TransitionRecorder(store, times, BootClock.Instance, ElectionThreads.OfProcess, throttle, logger)
+        var recorder = new TransitionRecorder(store, times, BootClock.Instance, ElectionThreads.Default, throttle, logger)
         {
-            TellsOfJobs = runs.Count > 0,
+            IsNotifiedOfJobs = runs.Count > 0,
             HasWork = options.WhileLeading.Count > 0,
         };
-        candidate.AddWork(recorder.BeginAsync);
-        candidate.AddWork(new JobCatalogWriter(migrator is null ? runs : [migrator.Job, .. runs], store, throttle, times.RetryPeriod).BeginAsync);
+        candidate.AddWork(recorder.StartAsync);
+        candidate.AddWork(new JobCatalogWriter(migrator is null ? runs : [migrator.Job, .. runs], store, throttle, times.RetryPeriod).StartAsync);
         if (migrator is not null)
-            candidate.AddWork(new LeaderMigrations(candidate, migrator).BeginAsync);
+            candidate.AddWork(new LeaderMigrations(candidate, migrator).StartAsync);
         if (runs.Count == 0)
             return;
-        var leaderJobs = new LeaderJobs(runs, store, clock, times.RetryPeriod, logger) { Begins = recorder.JobsBegin };
+        var leaderJobs = new LeaderJobs(runs, store, clock, times.RetryPeriod, logger) { OnJobsStarted = recorder.OnJobsStarted };
         candidate.AddWork(migrator is null ? leaderJobs.RunAsync : async held =>
         {
             await migrator.Recorded.WaitAsync(held.Resigning);

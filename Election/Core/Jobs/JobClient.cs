@@ -23,14 +23,14 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
     public HostStartup? Startup { get; set; }
 
     public JobRun? Find(string job) =>
-        job == MigrationJob.JobName && Migrator is { } migrator ? migrator.Job : Jobs?.RunOf(job);
+        job == MigrationJob.JobName && Migrator is { } migrator ? migrator.Job : Jobs?.Find(job);
 
     /// <inheritdoc cref="Candidate.TryRunJob"/>
     public bool TryRun(string job)
     {
         if (Migrator is not { } migrator || job != MigrationJob.JobName)
             return candidate.IsLeader && Jobs?.TryRun(job) == true;
-        if (candidate.Leadership is not { ToldToStopBecause: null })
+        if (candidate.Leadership is not { StopReason: null })
             return false;
         migrator.RunAgain();
         return true;
@@ -59,7 +59,7 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
             var held = await candidate.UntilLeadingAsync(cancellationToken);
             if (Migrator is not { Recorded.IsCompleted: false } migrator)
                 return held.Hold();
-            await Task.WhenAny(migrator.Recorded, held.Told).WaitAsync(cancellationToken);
+            await Task.WhenAny(migrator.Recorded, held.EndNotified).WaitAsync(cancellationToken);
         }
     }
 

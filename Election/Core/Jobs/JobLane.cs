@@ -5,7 +5,7 @@ namespace AspireElection.Jobs;
 /// <summary>Jobs of one term that run one at a time, in order.</summary>
 internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, TimeSpan slice, JobAdmission? admission = null)
 {
-    private readonly Wake _wake = new(clock, slice);
+    private readonly WakeSignal _wake = new(clock, slice);
 
     /// <summary>
     /// Runs until the leader stops its work, and then returns normally, because throwing would delay every handover.
@@ -13,7 +13,7 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
     public async Task RunAsync(CancellationToken stopping)
     {
         foreach (var plan in plans)
-            await plan.BeginAsync(stopping);
+            await plan.PersistPlanAsync(stopping);
         while (true)
         {
             await CatchUpAsync(stopping);
@@ -33,10 +33,10 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
     /// <summary>Waits until a job may be due, and applies changed schedules.</summary>
     public async Task WaitAsync(CancellationToken stopping)
     {
-        using (stopping.UnsafeRegister(static wake => ((Wake)wake!).Set(), _wake))
+        using (stopping.UnsafeRegister(static wake => ((WakeSignal)wake!).Set(), _wake))
             await _wake.WaitUntilAsync(Runnable().Select(p => p.DueAt).Concat(plans.Select(p => p.PollAt)).Append(long.MaxValue).Min());
         foreach (var plan in plans.TakeWhile(_ => !stopping.IsCancellationRequested))
-            await plan.FollowScheduleAsync(stopping);
+            await plan.ApplyScheduleChangeAsync(stopping);
     }
 
     /// <summary>Ends the current or the next wait.</summary>
@@ -47,7 +47,7 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
     {
         if (plans.FirstOrDefault(p => p.Name == job) is not { } plan)
             return false;
-        plan.AskFor();
+        plan.RequestRun();
         _wake.Set();
         return true;
     }
@@ -60,7 +60,7 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
         var isBlocked = false;
         foreach (var plan in plans)
         {
-            if ((!isBlocked || plan.IsAskedFor) && admission?.Admits(plan.Name) != false)
+            if ((!isBlocked || plan.IsRunRequested) && admission?.Admits(plan.Name) != false)
                 yield return plan;
             isBlocked |= plan.BlocksLaterJobs;
         }

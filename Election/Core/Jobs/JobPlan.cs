@@ -9,43 +9,43 @@ internal sealed class JobPlan
     /// A job that is interrupted this many times in a row may be crashing its leaders, so it backs off as if it had
     /// failed.
     /// </summary>
-    private const int Suspicious = 3;
+    private const int CrashLoopThreshold = 3;
 
     /// <summary>
     /// The wall clock is rechecked this often, because it may be adjusted while a job waits for its cron occurrence.
     /// </summary>
-    private static readonly TimeSpan LongestBelief = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WallClockCheckInterval = TimeSpan.FromMinutes(1);
 
     private readonly JobRun _run;
-    private readonly JobNotes _notes;
-    private readonly Leadership _held;
+    private readonly JobStateWriter _writer;
+    private readonly Leadership _leadership;
     private readonly TimeProvider _clock;
     private readonly List<PastRun> _runs;
     private IReadOnlyList<string> _versions;
     private JobSchedule _schedule;
     private JobState _state;
-    private DateTimeOffset? _hour;
+    private DateTimeOffset? _occurrence;
     private long _regularAt;
     private bool _isAmended;
     private int _failures;
-    private volatile bool _isAskedFor;
+    private volatile bool _isRunRequested;
 
-    public JobPlan(JobRun run, JobNotes notes, Leadership held, JobRecord record, TimeProvider clock)
+    public JobPlan(JobRun run, JobStateWriter writer, Leadership leadership, JobRecord record, TimeProvider clock)
     {
-        (_run, _notes, _held, _clock, _runs, _versions) = (run, notes, held, clock, [.. record.Runs], record.Versions);
+        (_run, _writer, _leadership, _clock, _runs, _versions) = (run, writer, leadership, clock, [.. record.Runs], record.Versions);
         _schedule = run.Settings.Schedule;
         _state = record.State ?? new JobState { Job = Name, Schedule = _schedule.ToString() };
-        if (_schedule.Version is { } wanted && _state.HidesSuccess(wanted, _runs))
-            (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { DoneVersion = wanted, LastError = null, Interrupted = 0 }, true);
+        if (_schedule.Version is { } version && _state.HidesSuccess(version, _runs))
+            (_state, _isAmended) = (_state.WithFinishedRun(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { DoneVersion = version, LastError = null, Interrupted = 0 }, true);
         else if (_state.HidesCompletion(_runs))
-            (_state, _isAmended) = (_state.Ended(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { State = "waiting", Interrupted = 0 }, true);
+            (_state, _isAmended) = (_state.WithFinishedRun(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { State = "waiting", Interrupted = 0 }, true);
         else if (_state.State == "running")
-            TakeAsInterrupted();
+            MarkInterrupted();
         PlanFromState();
     }
 
     /// <summary>Called when a run starts. Must not block.</summary>
-    public Action<Leadership> Begins { get; init; } = static _ => { };
+    public Action<Leadership> OnRunStarting { get; init; } = static _ => { };
 
     public string Name => _run.Name;
 
@@ -58,7 +58,7 @@ internal sealed class JobPlan
     public bool BlocksLaterJobs => RunsOnce && !HasSucceeded && !_state.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal);
 
     /// <summary>Whether a run was requested regardless of the schedule.</summary>
-    public bool IsAskedFor => _isAskedFor;
+    public bool IsRunRequested => _isRunRequested;
 
     /// <summary>When to check the schedule for a change, as a timestamp.</summary>
     public long PollAt => _run.Settings.PollAt;
@@ -74,23 +74,23 @@ internal sealed class JobPlan
     private bool HasSucceeded => _schedule.Version is { } version && _versions.Contains(version);
 
     /// <summary>A run-once job is due under every new leader, regardless of its retry policy.</summary>
-    private bool RepeatsInterruptedRuns => Policy.MostTimes != 0 || RunsOnce;
+    private bool RepeatsInterruptedRuns => Policy.MaxRetries != 0 || RunsOnce;
 
     /// <summary>Requests an immediate run, regardless of the schedule.</summary>
-    public void AskFor() => _isAskedFor = true;
+    public void RequestRun() => _isRunRequested = true;
 
     /// <summary>
     /// Returns whether the job is due. A cron occurrence is checked against the wall clock at least once per minute.
     /// </summary>
     public bool IsDue()
     {
-        if (_isAskedFor)
+        if (_isRunRequested)
             return true;
         if (_clock.GetTimestamp() < DueAt)
             return false;
-        if (_hour is not { } hour || _clock.GetUtcNow() >= hour)
+        if (_occurrence is not { } occurrence || _clock.GetUtcNow() >= occurrence)
             return true;
-        DueAt = AtHour(hour);
+        DueAt = GetCheckTimestamp(occurrence);
         return false;
     }
 
@@ -99,37 +99,37 @@ internal sealed class JobPlan
     /// catches up if there is no leader at that time, and any correction, such as that an interrupted run is no longer
     /// running.
     /// </summary>
-    public async Task BeginAsync(CancellationToken stopping)
+    public async Task PersistPlanAsync(CancellationToken stopping)
     {
-        if (IsDue() || (!_isAmended && (_hour is null || _state.NextRun == _hour)))
+        if (IsDue() || (!_isAmended && (_occurrence is null || _state.NextRun == _occurrence)))
             return;
-        _state = _state with { Schedule = _schedule.ToString(), NextRun = _hour ?? WallOf(DueAt) };
-        await _notes.WriteResultAsync(_state, _runs, null, DueAt, stopping);
+        _state = _state with { Schedule = _schedule.ToString(), NextRun = _occurrence ?? ToWallClock(DueAt) };
+        await _writer.WriteResultAsync(_state, _runs, null, DueAt, stopping);
     }
 
     /// <summary>Plans the job again if its schedule has changed.</summary>
-    public async ValueTask FollowScheduleAsync(CancellationToken stopping)
+    public async ValueTask ApplyScheduleChangeAsync(CancellationToken stopping)
     {
-        await _run.Settings.PollAsync(_held.Term.Election);
+        await _run.Settings.PollAsync(_leadership.Term.Election);
         if (_run.Settings.Schedule == _schedule)
             return;
         var retryAt = _failures > 0 ? DueAt : long.MaxValue;
         (_schedule, _isAmended) = (_run.Settings.Schedule, true);
         PlanFromState();
         if (retryAt < DueAt && !HasSucceeded)
-            (DueAt, _hour) = (retryAt, null);
-        await BeginAsync(stopping);
+            (DueAt, _occurrence) = (retryAt, null);
+        await PersistPlanAsync(stopping);
     }
 
     /// <summary>Runs the job and records the result.</summary>
-    public async Task<JobEnd> RunAsync(CancellationToken stopping)
+    public async Task<JobResult> RunAsync(CancellationToken stopping)
     {
-        Begins(_held);
-        var leave = await _run.EnterAsync(stopping);
+        OnRunStarting(_leadership);
+        var exit = await _run.EnterAsync(stopping);
         try
         {
-            _isAskedFor = false;
-            _run.Settings.Read(_held.Term.Election);
+            _isRunRequested = false;
+            _run.Settings.Read(_leadership.Term.Election);
             var schedule = _schedule = _run.Settings.Schedule;
             var (startedAt, now) = (_clock.GetTimestamp(), _clock.GetUtcNow());
             var next = NextAfter(schedule, startedAt, now);
@@ -138,48 +138,48 @@ internal sealed class JobPlan
                 Schedule = schedule.ToString(),
                 State = "running",
                 LastRun = now,
-                NextRun = next.Hour ?? WallOf(next.At),
-                LastTerm = _held.Token,
-                LastNode = _held.Term.Candidate.NodeId,
+                NextRun = next.Occurrence ?? ToWallClock(next.At),
+                LastTerm = _leadership.Token,
+                LastNode = _leadership.Term.Candidate.NodeId,
                 LastError = null,
                 Progress = null,
             };
-            await _notes.TryWriteAsync(running);
-            var end = await _run.RunAsync(_held, progress => _notes.ReportAsync(running, progress), stopping);
-            Plan(end.Outcome, end.Took, next);
-            _state = After(running, end, schedule);
+            await _writer.TryWriteAsync(running);
+            var end = await _run.RunAsync(_leadership, progress => _writer.ReportAsync(running, progress), stopping);
+            Plan(end.Outcome, end.Duration, next);
+            _state = GetStateAfterRun(running, end, schedule);
             if (end.Outcome != JobRun.Skipped)
-                Remember(running, end);
+                AddPastRun(running, end);
             if (end.Outcome == JobRun.Done && schedule.Version is { } succeeded)
                 _versions = JobRecord.Recent([.. _versions, succeeded]);
             // The state itself records a single version.
-            await _notes.WriteResultAsync(_state, _runs, _versions.Count > 1 && RunsOnce ? _versions : null, DueAt, stopping);
-            _run.Tell(_state with { LastRuns = [.. _runs] });
+            await _writer.WriteResultAsync(_state, _runs, _versions.Count > 1 && RunsOnce ? _versions : null, DueAt, stopping);
+            _run.NotifyRunRecorded(_state with { LastRuns = [.. _runs] });
             return end;
         }
         finally
         {
-            leave();
+            exit();
         }
     }
 
     /// <summary>Returns the state after a run. <see cref="DueAt"/> must already refer to the next run.</summary>
-    private JobState After(JobState running, JobEnd end, JobSchedule schedule)
+    private JobState GetStateAfterRun(JobState running, JobResult end, JobSchedule schedule)
     {
-        var next = _hour ?? WallOf(DueAt);
+        var next = _occurrence ?? ToWallClock(DueAt);
         return end.Outcome switch
         {
             JobRun.Skipped => _state with { Schedule = running.Schedule, State = $"skipped: {end.Text}", NextRun = next, Interrupted = 0 },
-            JobRun.Stopped when schedule.IsWhileLeading => running.Ended(end.Took) with { State = "waiting", NextRun = null, Interrupted = 0 },
-            JobRun.Stopped => running with { State = "waiting", NextRun = Policy.MostTimes == 0 ? next : _clock.GetUtcNow(), Interrupted = running.Interrupted + 1 },
-            JobRun.Failed => running.Ended(end.Took) with
+            JobRun.Stopped when schedule.IsWhileLeading => running.WithFinishedRun(end.Duration) with { State = "waiting", NextRun = null, Interrupted = 0 },
+            JobRun.Stopped => running with { State = "waiting", NextRun = Policy.MaxRetries == 0 ? next : _clock.GetUtcNow(), Interrupted = running.Interrupted + 1 },
+            JobRun.Failed => running.WithFinishedRun(end.Duration) with
             {
                 State = "failed",
                 NextRun = next,
-                LastError = Cut(end.Text!, JobState.LongestError),
+                LastError = Truncate(end.Text!, JobState.MaxErrorLength),
                 Interrupted = 0,
             },
-            _ => running.Ended(end.Took) with
+            _ => running.WithFinishedRun(end.Duration) with
             {
                 State = schedule.Version is null ? "waiting" : "done",
                 NextRun = next,
@@ -189,19 +189,19 @@ internal sealed class JobPlan
         };
     }
 
-    private void Plan(string outcome, TimeSpan took, (long At, DateTimeOffset? Hour) next)
+    private void Plan(string outcome, TimeSpan duration, (long At, DateTimeOffset? Occurrence) next)
     {
-        (DueAt, _hour) = next;
+        (DueAt, _occurrence) = next;
         _regularAt = next.At;
         // A service should not return while its node leads, so a return backs off like a failure.
         if (outcome != JobRun.Failed && !(outcome == JobRun.Done && _schedule.IsWhileLeading))
             _failures = 0;
         else
-            _failures = took > Policy.LongestPause ? 1 : _failures + 1;
+            _failures = duration > Policy.MaxDelay ? 1 : _failures + 1;
         if (_failures == 0)
             return;
-        if (Retry(_failures) is var again && again < next.At)
-            (DueAt, _hour) = (again, null);
+        if (GetRetryTimestamp(_failures) is var retryAt && retryAt < next.At)
+            (DueAt, _occurrence) = (retryAt, null);
         else
             _failures = 0;
     }
@@ -211,35 +211,35 @@ internal sealed class JobPlan
         if (HasSucceeded)
         {
             _state = _state with { State = "done" };
-            (DueAt, _regularAt, _hour) = (long.MaxValue, long.MaxValue, null);
+            (DueAt, _regularAt, _occurrence) = (long.MaxValue, long.MaxValue, null);
             return;
         }
 
-        (_regularAt, _hour) = Regular(_schedule);
+        (_regularAt, _occurrence) = GetRegularRun(_schedule);
         DueAt = _regularAt;
         if (_state.Interrupted == 0 || !RepeatsInterruptedRuns)
             return;
-        var again = _state.Interrupted < Suspicious ? _clock.GetTimestamp() : Retry(_state.Interrupted - Suspicious + 1);
+        var retryAt = _state.Interrupted < CrashLoopThreshold ? _clock.GetTimestamp() : GetRetryTimestamp(_state.Interrupted - CrashLoopThreshold + 1);
         // A run-once job has no later occurrence to wait for.
-        if (again == long.MaxValue && RunsOnce)
-            again = _clock.After(Policy.LongestPause);
-        if (again < _regularAt)
-            (DueAt, _hour) = (again, null);
+        if (retryAt == long.MaxValue && RunsOnce)
+            retryAt = _clock.After(Policy.MaxDelay);
+        if (retryAt < _regularAt)
+            (DueAt, _occurrence) = (retryAt, null);
     }
 
-    private long Retry(int failures) => Policy.PauseAfter(failures) is { } pause ? _clock.After(pause) : long.MaxValue;
+    private long GetRetryTimestamp(int failures) => Policy.GetDelay(failures) is { } pause ? _clock.After(pause) : long.MaxValue;
 
     /// <summary>
     /// Computes the next regular run from the schedule and the previous leader's state, ignoring retries.
     /// </summary>
-    private (long At, DateTimeOffset? Hour) Regular(JobSchedule schedule)
+    private (long At, DateTimeOffset? Occurrence) GetRegularRun(JobSchedule schedule)
     {
         var now = _clock.GetUtcNow();
         // After an interrupted run, NextRun holds the time of the interruption rather than a planned time.
         var planned = _state.Interrupted == 0 && _state.Schedule == schedule.ToString() ? _state.NextRun : null;
         var after = _state.Interrupted > 0 && !RepeatsInterruptedRuns && _state.Schedule == schedule.ToString() ? _state.LastRun ?? now : now;
         if (schedule.Expression is not null)
-            return (planned ?? schedule.NextAfter(after)) is { } hour ? (AtHour(hour), hour) : (long.MaxValue, null);
+            return (planned ?? schedule.NextAfter(after)) is { } occurrence ? (GetCheckTimestamp(occurrence), occurrence) : (long.MaxValue, null);
         // A job that another leader skipped may be able to run on this node.
         if (_state.State is not ("waiting" or "failed"))
             planned = null;
@@ -256,10 +256,10 @@ internal sealed class JobPlan
     /// started more than half a period late, it is measured from that start, so runs are never less than half a period
     /// apart.
     /// </summary>
-    private (long At, DateTimeOffset? Hour) NextAfter(JobSchedule schedule, long startedAt, DateTimeOffset now)
+    private (long At, DateTimeOffset? Occurrence) NextAfter(JobSchedule schedule, long startedAt, DateTimeOffset now)
     {
         if (schedule.Expression is not null)
-            return schedule.NextAfter(now) is { } hour ? (AtHour(hour), hour) : (long.MaxValue, null);
+            return schedule.NextAfter(now) is { } occurrence ? (GetCheckTimestamp(occurrence), occurrence) : (long.MaxValue, null);
         if (schedule.Period is not { } period)
             return (long.MaxValue, null);
         // A retry, catch-up or requested run is an extra run and does not shift the schedule.
@@ -269,13 +269,13 @@ internal sealed class JobPlan
         return ((startedAt - _regularAt < length / 2 ? _regularAt : startedAt) + length, null);
     }
 
-    private long AtHour(DateTimeOffset hour)
+    private long GetCheckTimestamp(DateTimeOffset occurrence)
     {
-        var left = hour - _clock.GetUtcNow();
-        return _clock.After(left < TimeSpan.Zero ? TimeSpan.Zero : left > LongestBelief ? LongestBelief : left);
+        var remaining = occurrence - _clock.GetUtcNow();
+        return _clock.After(remaining < TimeSpan.Zero ? TimeSpan.Zero : remaining > WallClockCheckInterval ? WallClockCheckInterval : remaining);
     }
 
-    private DateTimeOffset? WallOf(long timestamp) => timestamp == long.MaxValue
+    private DateTimeOffset? ToWallClock(long timestamp) => timestamp == long.MaxValue
         ? null
         : _clock.GetUtcNow() + TimeSpan.FromSeconds((timestamp - _clock.GetTimestamp()) / (double)_clock.TimestampFrequency);
 
@@ -283,39 +283,39 @@ internal sealed class JobPlan
     /// Marks a run as interrupted because its leader stopped before recording the result. The count restarts for a
     /// service that ran for a long time, which is unlikely to have caused the crash.
     /// </summary>
-    private void TakeAsInterrupted()
+    private void MarkInterrupted()
     {
-        var ranForLong = _schedule.IsWhileLeading && _clock.GetUtcNow() - _state.LastRun > Policy.LongestPause;
+        var ranForLong = _schedule.IsWhileLeading && _clock.GetUtcNow() - _state.LastRun > Policy.MaxDelay;
         _isAmended = true;
         _state = _state with { State = "waiting", Interrupted = ranForLong ? 1 : _state.Interrupted + 1 };
         if (_state is { LastRun: { } started, LastNode: { } node })
-            Remember(new PastRun { Started = started, Node = node, Term = _state.LastTerm, Outcome = "interrupted" });
+            AddPastRun(new PastRun { Started = started, Node = node, Term = _state.LastTerm, Outcome = "interrupted" });
     }
 
-    private void Remember(JobState running, JobEnd end) => Remember(new PastRun
+    private void AddPastRun(JobState running, JobResult end) => AddPastRun(new PastRun
     {
         Started = running.LastRun!.Value,
         Node = running.LastNode!,
         Term = running.LastTerm,
         Version = _schedule.Version,
         Outcome = end.Outcome != JobRun.Stopped ? end.Outcome : _schedule.IsWhileLeading ? end.Outcome : "interrupted",
-        DurationMs = Math.Round(end.Took.TotalMilliseconds, 3),
-        Error = end.Text is { } error ? Cut(error, PastRun.LongestError) : null,
+        DurationMs = Math.Round(end.Duration.TotalMilliseconds, 3),
+        Error = end.Text is { } error ? Truncate(error, PastRun.MaxErrorLength) : null,
     });
 
-    private void Remember(PastRun run)
+    private void AddPastRun(PastRun run)
     {
         _runs.Add(run);
         _runs.RemoveRange(0, Math.Max(0, _runs.Count - PastRun.Kept));
     }
 
     /// <summary>Truncates an error message, which may quote its entire input, so that it fits in the ledger.</summary>
-    private static string Cut(string message, int longest)
+    private static string Truncate(string message, int maxLength)
     {
         var text = message.ReplaceLineEndings(" ");
-        if (text.Length <= longest)
+        if (text.Length <= maxLength)
             return text;
-        var end = longest - 1;
+        var end = maxLength - 1;
         return $"{text[..(char.IsHighSurrogate(text[end - 1]) ? end - 1 : end)]}…";
     }
 }

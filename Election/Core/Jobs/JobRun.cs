@@ -19,7 +19,7 @@ internal sealed class JobRun(
     public const string Failed = "failed";
 
     // Work that ignores its tokens may outlive its term, and the same job must never run concurrently in this process.
-    private readonly SemaphoreSlim _one = new(1);
+    private readonly SemaphoreSlim _runLock = new(1);
 
     public ILeaderJob Job => job;
 
@@ -27,80 +27,80 @@ internal sealed class JobRun(
 
     public JobSettings Settings { get; } = new(job, clock, logger);
 
-    public bool IsRunning => _one.CurrentCount == 0;
+    public bool IsRunning => _runLock.CurrentCount == 0;
 
     /// <summary>The number of runs that have started on this node.</summary>
-    public int Begun { get; private set; }
+    public int StartedRuns { get; private set; }
 
     /// <summary>Raised with the number of a run and its resulting state, after that state is written.</summary>
-    public event Action<int, JobState>? Left;
+    public event Action<int, JobState>? RunRecorded;
 
-    public void Tell(JobState state) => Left?.Invoke(Begun, state);
+    public void NotifyRunRecorded(JobState state) => RunRecorded?.Invoke(StartedRuns, state);
 
-    public void Dispose() => _one.Dispose();
+    public void Dispose() => _runLock.Dispose();
 
     /// <summary>
     /// Waits until no run from an earlier term is active, and blocks other runs until the returned action is invoked.
     /// </summary>
     public async Task<Action> EnterAsync(CancellationToken stopping)
     {
-        await _one.WaitAsync(stopping);
-        Begun++;
-        return () => _one.Release();
+        await _runLock.WaitAsync(stopping);
+        StartedRuns++;
+        return () => _runLock.Release();
     }
 
     /// <summary>Runs the job once and returns the result.</summary>
-    public async Task<JobEnd> RunAsync(Leadership leadership, Func<double, Task> report, CancellationToken stopping)
+    public async Task<JobResult> RunAsync(Leadership leadership, Func<double, Task> report, CancellationToken stopping)
     {
         var startedAt = clock.GetTimestamp();
-        telemetry.JobBegins(Name);
+        telemetry.JobStarted(Name);
         // A service gets no span, because all of its work would end up in one trace that lasts for days.
         using var span = Settings.Schedule.IsWhileLeading ? null : telemetry.StartJob(Name, leadership.Token);
         var limit = Settings.Retry.TimeLimit;
-        using var late = limit is { } longest ? new CancellationTokenSource(longest.ForTimer(), clock) : null;
-        using var either = late is null ? null : CancellationTokenSource.CreateLinkedTokenSource(stopping, late.Token);
-        var told = either?.Token ?? stopping;
+        using var timeout = limit is { } timeLimit ? new CancellationTokenSource(timeLimit.ForTimer(), clock) : null;
+        using var linked = timeout is null ? null : CancellationTokenSource.CreateLinkedTokenSource(stopping, timeout.Token);
+        var runToken = linked?.Token ?? stopping;
         try
         {
             var outcome = JobOutcome.Done;
-            await threads.StartApart(async () =>
+            await threads.StartLongRunning(async () =>
             {
                 // Check again, because writing the state and starting the thread may have taken a long time.
                 if (stopping.IsCancellationRequested || !leadership.IsTrusted)
                     throw new OperationCanceledException(stopping);
-                outcome = await job.RunAsync(new JobContext(leadership, ledger, report), told);
+                outcome = await job.RunAsync(new JobContext(leadership, ledger, report), runToken);
             });
-            return outcome.SkippedBecause is { } because ? Ended(Skipped, because) : Ended(Done, null);
+            return outcome.SkippedBecause is { } reason ? Finish(Skipped, reason) : Finish(Done, null);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested || !leadership.IsTrusted)
         {
-            return Ended(Stopped, null);
+            return Finish(Stopped, null);
         }
         catch (Exception exception)
         {
-            var trouble = exception is OperationCanceledException && late?.IsCancellationRequested == true
+            var error = exception is OperationCanceledException && timeout?.IsCancellationRequested == true
                 ? new TimeoutException(FormattableString.Invariant($"The run exceeded its time limit of {limit!.Value.TotalSeconds:0.###} s."), exception)
                 : exception;
-            ElectionLog.JobFailed(logger, Name, leadership.Term.Election, leadership.Token, trouble);
-            ElectionTelemetry.Fail(span, trouble);
-            return Ended(Failed, trouble.Message);
+            ElectionLog.JobFailed(logger, Name, leadership.Term.Election, leadership.Token, error);
+            ElectionTelemetry.Fail(span, error);
+            return Finish(Failed, error.Message);
         }
 
-        JobEnd Ended(string outcome, string? text)
+        JobResult Finish(string outcome, string? text)
         {
-            var took = clock.GetElapsedTime(startedAt);
+            var duration = clock.GetElapsedTime(startedAt);
             span?.SetTag("outcome", outcome);
-            telemetry.JobEnded(Name, outcome, took);
+            telemetry.JobEnded(Name, outcome, duration);
             if (Settings.Schedule.Version is not null)
                 ElectionLog.JobEnded(logger, Name, leadership.Term.Election, leadership.Token, outcome);
             else
                 ElectionLog.JobEndedQuietly(logger, Name, leadership.Term.Election, leadership.Token, outcome);
-            return new JobEnd(outcome, took, text);
+            return new JobResult(outcome, duration, text);
         }
     }
 }
 
 /// <param name="Outcome">One of the outcome constants of <see cref="JobRun"/>.</param>
-/// <param name="Took">The duration of the run.</param>
+/// <param name="Duration">The duration of the run.</param>
 /// <param name="Text">The skip reason or error message.</param>
-internal readonly record struct JobEnd(string Outcome, TimeSpan Took, string? Text);
+internal readonly record struct JobResult(string Outcome, TimeSpan Duration, string? Text);

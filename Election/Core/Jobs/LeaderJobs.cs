@@ -9,10 +9,10 @@ namespace AspireElection.Jobs;
 internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
 {
     private volatile IReadOnlyList<JobLane> _lanes = [];
-    private volatile Leadership? _held;
+    private volatile Leadership? _leadership;
 
     /// <summary>Called when a run starts, or when all jobs are scheduled and none is due. Must not block.</summary>
-    public Action<Leadership> Begins { get; init; } = static _ => { };
+    public Action<Leadership> OnJobsStarted { get; init; } = static _ => { };
 
     /// <summary>Restricts the jobs until the host has started. Null admits all.</summary>
     public JobAdmission? Admission { get; set; }
@@ -27,20 +27,20 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
     /// Requests a run, which follows the current one if the job is running. Returns false if this node does not lead,
     /// is resigning or has no such job.
     /// </summary>
-    public bool TryRun(string job) => _held is { ToldToStopBecause: null } && _lanes.Any(lane => lane.TryRun(job));
+    public bool TryRun(string job) => _leadership is { StopReason: null } && _lanes.Any(lane => lane.TryRun(job));
 
     /// <summary>Returns the job with that name, or null if there is none.</summary>
-    public JobRun? RunOf(string job) => jobs.FirstOrDefault(j => j.Name == job);
+    public JobRun? Find(string job) => jobs.FirstOrDefault(j => j.Name == job);
 
     public async Task RunAsync(Leadership leadership)
     {
         _lanes = [];
-        _held = leadership;
+        _leadership = leadership;
         var stopping = leadership.Resigning;
         var entries = await ReadAsync(leadership.Term.Election, stopping);
         foreach (var job in jobs)
             await job.Settings.PollAsync(leadership.Term.Election);
-        var plans = jobs.Select(job => PlanOf(job, leadership, entries)).ToList();
+        var plans = jobs.Select(job => CreatePlan(job, leadership, entries)).ToList();
         var once = new JobLane([.. plans.Where(p => p.RunsOnce)], clock, retryPeriod, Admission);
         var waiting = plans.Where(p => !p.RunsOnce).Select(p => (p.Name, Lane: new JobLane([p], clock, retryPeriod))).ToList();
         _lanes = [.. waiting.Select(w => w.Lane), once];
@@ -54,7 +54,7 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
             var admitted = waiting.FindAll(w => Admission?.Admits(w.Name) != false);
             await once.CatchUpAsync(stopping);
             if (plans.TrueForAll(p => !p.IsDue()))
-                Begins(leadership);
+                OnJobsStarted(leadership);
             running.AddRange(admitted.Select(w => w.Lane.RunAsync(stopping)));
             waiting.RemoveAll(admitted.Contains);
             if (admitsAll || stopping.IsCancellationRequested)
@@ -65,8 +65,8 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
         await Task.WhenAll([.. running, once.RunAsync(stopping)]);
     }
 
-    private JobPlan PlanOf(JobRun job, Leadership leadership, IReadOnlyDictionary<string, string> entries) =>
-        new(job, new JobNotes(job.Name, leadership, ledger, clock, retryPeriod, logger), leadership, JobRecord.From(entries, job.Name), clock) { Begins = Begins };
+    private JobPlan CreatePlan(JobRun job, Leadership leadership, IReadOnlyDictionary<string, string> entries) =>
+        new(job, new JobStateWriter(job.Name, leadership, ledger, clock, retryPeriod, logger), leadership, JobRecord.From(entries, job.Name), clock) { OnRunStarting = OnJobsStarted };
 
     /// <summary>
     /// Reads the job records, retrying for as long as the term lasts. Without them, a run-once job would be repeated.

@@ -1,17 +1,17 @@
 namespace AspireElection;
 
 /// <summary>Exponential backoff with jitter, from an initial to a maximum delay.</summary>
-internal sealed class Backoff(TimeSpan first, TimeSpan longest, Random random)
+internal sealed class Backoff(TimeSpan initial, TimeSpan max, Random random)
 {
-    private int _tries;
+    private int _attempts;
 
-    public void Reset() => _tries = 0;
+    public void Reset() => _attempts = 0;
 
     public TimeSpan Next()
     {
-        var pause = first * (1 << Math.Min(_tries++, 10));
-        if (pause > longest)
-            pause = longest;
-        return pause * (0.5 + random.NextDouble() / 2);
+        var delay = initial * (1 << Math.Min(_attempts++, 10));
+        if (delay > max)
+            delay = max;
+        return delay * (0.5 + random.NextDouble() / 2);
     }
 }

@@ -10,70 +10,70 @@ namespace AspireElection;
 /// </summary>
 internal sealed class Campaign
 {
-    private readonly ElectionContext _with;
-    private readonly SeatObserver _observer;
+    private readonly ElectionContext _context;
+    private readonly LeaseObserver _observer;
     private readonly FailoverPolicy _failover;
-    private readonly RetryPause _pause;
+    private readonly RetryDelay _pause;
     private Candidacy? _candidacy;
-    private CancellationTokenSource? _standing;
+    private CancellationTokenSource? _attempt;
     private int _suspensions;
 
-    public Campaign(ElectionContext with, SeatObserver observer, FailoverPolicy failover)
+    public Campaign(ElectionContext context, LeaseObserver observer, FailoverPolicy failover)
     {
-        _with = with;
+        _context = context;
         _observer = observer;
         _failover = failover;
-        _pause = new RetryPause(with);
+        _pause = new RetryDelay(context);
     }
 
     /// <summary>
     /// Waits for a grant. Returns null if the attempt was canceled, or after the backoff if it failed.
     /// </summary>
-    public async Task<Grant?> StandAsync()
+    public async Task<Grant?> TryAcquireAsync()
     {
-        var standsSince = _with.Clock.GetTimestamp();
-        using var span = _with.Telemetry.Wait();
+        var startedAt = _context.Clock.GetTimestamp();
+        using var span = _context.Telemetry.StartUntracedWait();
         // Not disposed, because another thread may cancel it just as the request completes.
-        var standing = new CancellationTokenSource();
-        Interlocked.Exchange(ref _standing, standing);
+        var attempt = new CancellationTokenSource();
+        Interlocked.Exchange(ref _attempt, attempt);
         try
         {
             // Checked after the source is published, so that a concurrent Stop is never missed.
-            if (Stops)
+            if (IsStopped)
                 return null;
-            using var accepted = _with.Health.IsUnsuitable ? AcceptUnlessRefused() : null;
+            using var accepted = _context.Health.IsUnsuitable ? AcceptUnlessRefused() : null;
             if (IsSuspended)
-                await Task.Delay(Timeout.InfiniteTimeSpan, _with.Clock, standing.Token);
+                await Task.Delay(Timeout.InfiniteTimeSpan, _context.Clock, attempt.Token);
             // The priority is also read after that, so a concurrent change is either seen here or restarts the attempt.
-            var candidacy = Present();
-            var requested = _with.StoreTime.Now;
-            var grant = _with.StoreTime.FromStore(await _with.Store.AcquireAsync(candidacy, standing.Token), requested);
-            if (IsOfAnotherClock(grant, requested.Own))
+            var candidacy = CreateCandidacy();
+            var requested = _context.StoreTime.Now;
+            var grant = _context.StoreTime.FromStore(await _context.Store.AcquireAsync(candidacy, attempt.Token), requested);
+            if (UsesAnotherClock(grant, requested.Caller))
                 await RefuseAsync(grant);
-            _with.Telemetry.CampaignEnded(_with.Clock.GetElapsedTime(standsSince), null);
-            _with.OnCampaignEnded?.Invoke(null);
+            _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), null);
+            _context.OnCampaignEnded?.Invoke(null);
             _pause.Reset();
-            _with.Health.IsUnsuitable = false;
-            _with.Health.Reached();
+            _context.Health.IsUnsuitable = false;
+            _context.Health.RecordSuccess();
             candidacy.SawToken(grant.Term.Token);
             return grant;
         }
-        catch (OperationCanceledException) when (standing.IsCancellationRequested)
+        catch (OperationCanceledException) when (attempt.IsCancellationRequested)
         {
             return null;
         }
         catch (Exception exception)
         {
-            _with.Telemetry.CampaignEnded(_with.Clock.GetElapsedTime(standsSince), exception);
-            _with.Health.IsUnsuitable = exception is StoreUnavailableException { IsUnsuitable: true };
-            _with.Health.Failed(exception);
-            _with.OnCampaignEnded?.Invoke(exception);
+            _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), exception);
+            _context.Health.IsUnsuitable = exception is StoreUnavailableException { IsUnsuitable: true };
+            _context.Health.RecordFailure(exception);
+            _context.OnCampaignEnded?.Invoke(exception);
             await _pause.NextAsync();
             return null;
         }
         finally
         {
-            Volatile.Write(ref _standing, null);
+            Volatile.Write(ref _attempt, null);
         }
     }
 
@@ -81,10 +81,10 @@ internal sealed class Campaign
     /// Cancels the current attempt after a change of priority, because a store ranks a waiter by the priority with
     /// which it joined the queue.
     /// </summary>
-    public void StandAnew()
+    public void Restart()
     {
-        if (Volatile.Read(ref _standing) is { } standing)
-            _with.Threads.Cancel(standing);
+        if (Volatile.Read(ref _attempt) is { } attempt)
+            _context.Threads.Cancel(attempt);
     }
 
     /// <summary>Whether the node refrains from acquiring the lease.</summary>
@@ -94,46 +94,46 @@ internal sealed class Campaign
     public void ChangeSuspensions(int change)
     {
         Interlocked.Add(ref _suspensions, change);
-        StandAnew();
+        Restart();
     }
 
     /// <summary>Passes an observed state of the lease to the current attempt.</summary>
-    public void Saw(Sighting sighting) => Volatile.Read(ref _candidacy)?.Saw(_with.StoreTime.ToStore(sighting));
+    public void Observe(Sighting sighting) => Volatile.Read(ref _candidacy)?.Saw(_context.StoreTime.ToStore(sighting));
 
     /// <summary>Waits until the time has passed or the campaign is stopped.</summary>
-    public async Task PauseAsync(TimeSpan time) => await _pause.ForAsync(time);
+    public async Task PauseAsync(TimeSpan time) => await _pause.DelayAsync(time);
 
-    public bool Stops => _pause.Stops;
+    public bool IsStopped => _pause.IsStopped;
 
     /// <summary>Cancels the current attempt or delay, and prevents further ones.</summary>
     public void Stop()
     {
         _pause.Stop();
-        Volatile.Read(ref _standing)?.Cancel();
+        Volatile.Read(ref _attempt)?.Cancel();
     }
 
     /// <summary>A follower's campaign has no result while it waits, so one that lasts counts as accepted.</summary>
-    private ITimer AcceptUnlessRefused() => _with.Clock.CreateTimer(
-        static health => ((StoreHealth)health!).IsUnsuitable = false, _with.Health, RequestBound.Longest, Timeout.InfiniteTimeSpan);
+    private ITimer AcceptUnlessRefused() => _context.Clock.CreateTimer(
+        static health => ((StoreHealth)health!).IsUnsuitable = false, _context.Health, RequestTimeout.Max, Timeout.InfiniteTimeSpan);
 
     /// <summary>
     /// A store from outside this library, or a wrapper around a store, does not report its clock. A trust window that
     /// starts in the future or long before the campaign shows that it uses a different one.
     /// </summary>
-    private bool IsOfAnotherClock(Grant grant, long requestedAt) =>
-        StoreCapabilities.Of(_with.Store).Clock is null &&
-        (grant.AnchoredAt > _with.Clock.GetTimestamp() || _with.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _with.Times.Lease);
+    private bool UsesAnotherClock(Grant grant, long requestedAt) =>
+        StoreCapabilities.Of(_context.Store).Clock is null &&
+        (grant.AnchoredAt > _context.Clock.GetTimestamp() || _context.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _context.Times.LeaseDuration);
 
     /// <summary>Releases the lease, so that other nodes do not wait for it, and throws.</summary>
     private async Task RefuseAsync(Grant grant)
     {
-        var (clock, lease) = (_with.Clock, _with.Times.Lease);
+        var (clock, leaseDuration) = (_context.Clock, _context.Times.LeaseDuration);
         var offset = clock.GetElapsedTime(clock.GetTimestamp(), grant.AnchoredAt);
-        using var limit = new CancellationTokenSource(lease, clock);
-        await _with.Store.ReleaseAsync(grant.Term, limit.Token).Within(lease, clock);
+        using var timeout = new CancellationTokenSource(leaseDuration, clock);
+        await _context.Store.ReleaseAsync(grant.Term, timeout.Token).WithTimeout(leaseDuration, clock);
         throw new StoreUnavailableException(string.Create(
             CultureInfo.InvariantCulture,
-            $"The {_with.Store.Kind} store dated a lease {offset.TotalSeconds:+0.###;-0.###} s from now, so its clock is not the candidate's. Create the store with BootClock.Instance."))
+            $"The {_context.Store.Kind} store dated a lease {offset.TotalSeconds:+0.###;-0.###} s from now, so its clock is not the candidate's. Create the store with BootClock.Instance."))
         {
             IsUnsuitable = true,
         };
@@ -142,14 +142,14 @@ internal sealed class Campaign
     /// <summary>
     /// Creates the request for an attempt, with this node's current priority and all terms that it knows.
     /// </summary>
-    private Candidacy Present()
+    private Candidacy CreateCandidacy()
     {
-        var (node, times) = (_with.Node, _with.Times);
+        var (node, times) = (_context.Node, _context.Times);
         node.IsTermInDoubt = false;
-        var candidacy = new Candidacy(_with.Election, node.Id, times.Lease, node.AdvertisedPriority, node.Address, _failover)
+        var candidacy = new Candidacy(_context.Election, node.Id, times.LeaseDuration, node.AdvertisedPriority, node.Address, _failover)
         {
             RetryPeriod = times.RetryPeriod,
-            ReplacesDisconnected = _failover.Mode.OnDisconnect == true,
+            FailoverOnDisconnect = _failover.Mode.OnDisconnect == true,
             WaitsForExpiry = _failover.Mode.OnDisconnect == false,
             IsForMigrations = node.Purpose == CandidatePurpose.Migrations,
         };
@@ -157,9 +157,9 @@ internal sealed class Campaign
         // Copied after the candidacy is published, so that no observation is missed in between.
         candidacy.SawToken(_observer.HighestTerm);
         if (_observer.LastHeld is { } held)
-            candidacy.Saw(_with.StoreTime.ToStore(held));
+            candidacy.Saw(_context.StoreTime.ToStore(held));
         // The previous attempt may have learned of renewals while the observer was disconnected.
-        candidacy.Remember([.. _observer.KnownTerms.Select(_with.StoreTime.ToStore), .. before?.KnownTerms ?? []]);
+        candidacy.Remember([.. _observer.KnownTerms.Select(_context.StoreTime.ToStore), .. before?.KnownTerms ?? []]);
         return candidacy;
     }
 }

@@ -97,7 +97,7 @@ internal sealed class CandidateLifetime(
         while (leaderlessPeriods < SuccessionPeriods && !end.IsCancellationRequested)
         {
             await context.Clock.PauseAsync(context.Times.RetryPeriod, end.Token);
-            var hasLeader = context.Node.Leadership is not null || loop.Observer.Other is not null;
+            var hasLeader = context.Node.Leadership is not null || loop.Observer.OtherLeader is not null;
             leaderlessPeriods = hasLeader ? 0 : leaderlessPeriods + 1;
         }
     }
@@ -124,10 +124,10 @@ internal sealed class CandidateLifetime(
         if (_options.CallbacksIfAny is { } callbacks)
             events.StartCallbacks(callbacks, () => loop.IsContending);
         _options = null;
-        _observing = Apart.Start(() => loop.Observer.RunAsync(Stopping));
-        _heartbeats = Apart.Start(loop.Heartbeat.RunAsync);
+        _observing = DetachedTask.Start(() => loop.Observer.RunAsync(Stopping));
+        _heartbeats = DetachedTask.Start(loop.Heartbeat.RunAsync);
         if (!context.Node.IsObserver)
-            _campaigning = Apart.Start(() => loop.RunAsync(work, workload));
+            _campaigning = DetachedTask.Start(() => loop.RunAsync(work, workload));
         _monitoring = events.MonitorLocalLeaderAsync(Stopping);
         workload.OnStarted();
     }
@@ -163,7 +163,7 @@ internal sealed class CandidateLifetime(
     /// <summary>The wait is bounded, so that a store that ignores cancellation cannot block shutdown.</summary>
     private async Task WaitForLoopsAsync()
     {
-        var limit = context.Times.Lease;
+        var limit = context.Times.LeaseDuration;
         try
         {
             await Task.WhenAll(_observing, _heartbeats, _campaigning, _monitoring).WaitAsync(limit, context.Clock);

@@ -20,20 +20,20 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         _context = context;
         _events = events;
         Heartbeat = new MemberHeartbeat(context, this);
-        Observer = new SeatObserver(context, this);
+        Observer = new LeaseObserver(context, this);
         Failover = new FailoverPolicy(context, Observer, failover);
         _campaign = new Campaign(context, Observer, Failover);
     }
 
     public MemberHeartbeat Heartbeat { get; }
 
-    public SeatObserver Observer { get; }
+    public LeaseObserver Observer { get; }
 
     public FailoverPolicy Failover { get; }
 
     public bool IsStarted { get; set; }
 
-    public bool IsRunning => IsStarted && !_campaign.Stops;
+    public bool IsRunning => IsStarted && !_campaign.IsStopped;
 
     /// <summary>Whether this node will campaign again. Unlike <see cref="IsRunning"/>, false while it drains.</summary>
     public bool IsContending => !Node.IsObserver && !_isStopping;
@@ -41,15 +41,15 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     public bool HasOtherCandidate =>
         Heartbeat.Recent.Any(m => m.Id != Node.Id && m.Role is not (Role.Observer or Role.Stopped));
 
-    public Role Role => RoleOf(Node.Leadership is not null, Observer.Other);
+    public Role Role => RoleOf(Node.Leadership is not null, Observer.OtherLeader);
 
     private LocalNode Node => _context.Node;
 
-    private LeadershipTimes Times => _context.Times;
+    private ElectionDurations Times => _context.Times;
 
     private TimeProvider Clock => _context.Clock;
 
-    private MakingWay YieldPolicy => new(Node.Id, Heartbeat, Observer, Times, Clock);
+    private YieldPolicy Yielding => new(Node.Id, Heartbeat, Observer, Times, Clock);
 
     public Role RoleOf(bool leads, Leader? otherLeader) =>
         leads ? Role.Leader
@@ -66,10 +66,10 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     /// <param name="workload">Describes work that overruns the drain limit.</param>
     public async Task RunAsync(IReadOnlyList<Func<Leadership, Task>> applicationWork, ICandidateWorkload workload)
     {
-        await _context.Threads.OffTheCallerAsync();
+        await _context.Threads.YieldAsync();
         var work = _addedWork is null ? applicationWork : [.. applicationWork, .. _addedWork];
         var hasLoggedStart = false;
-        while (!_isStopping && !_campaign.Stops)
+        while (!_isStopping && !_campaign.IsStopped)
         {
             try
             {
@@ -79,7 +79,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
                     _events.CampaignStarted(Failover.Guarantee);
                 }
 
-                if (await _campaign.StandAsync() is { } grant &&
+                if (await _campaign.TryAcquireAsync() is { } grant &&
                     await StartTermAsync(grant, work.Count > 0, workload) is { } term)
                 {
                     await term.RunAsync(work);
@@ -139,22 +139,22 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         // A grant that arrived too late was never published, so neither is its end.
         if (LoopOf(leadership) is not { } term)
             return;
-        Observer.Gave(leadership.Token, leadership.EndedAtTimestamp);
+        Observer.OnOwnTermEnded(leadership.Token, leadership.EndedAtTimestamp);
         _events.WithdrawAnnouncement(leadership);
-        if (!term.GivesBack)
+        if (!term.IsReleasing)
             Heartbeat.Refresh();
         _events.LostLeadership(leadership, reason, at);
-        term.Ended();
+        term.OnEnded();
     }
 
-    void ILeaseListener.OnLeaseObserved(Sighting sighting, SeatChange change)
+    void ILeaseListener.OnLeaseObserved(Sighting sighting, LeaseChange change)
     {
-        _campaign.Saw(sighting);
-        if (change == SeatChange.Same)
+        _campaign.Observe(sighting);
+        if (change == LeaseChange.Same)
             return;
         if (sighting.Leader is { } leader)
             Failover.WatchProcessOf(leader);
-        _events.LeaderChanged(sighting.Leader, isSameTerm: change == SeatChange.LeaderAgain);
+        _events.LeaderChanged(sighting.Leader, isSameTerm: change == LeaseChange.LeaderAgain);
         Heartbeat.RefreshSoon();
     }
 
@@ -163,42 +163,42 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
 
     void IHeartbeatSource.OnMembersUpdated()
     {
-        if (Node.LeaderLoop is { } term && YieldPolicy.BetterStands(term, Node.AdvertisedPriority))
+        if (Node.LeaderLoop is { } term && Yielding.HasPreferredCandidate(term, Node.AdvertisedPriority))
             term.Resign(LossReason.Preempted);
     }
 
     /// <summary>Starts to lead. Returns null if the grant arrived too late.</summary>
     private async Task<LeaderLoop?> StartTermAsync(Grant grant, bool hasWork, ICandidateWorkload workload)
     {
-        var window = new TrustWindow(Clock, grant.AnchoredAt + Times.Trust.ToTicksOf(Clock));
+        var window = new TrustWindow(Clock, grant.AnchoredAt + Times.TrustDuration.ToTicksOf(Clock));
         var succession = Failover.SuccessionAt(grant);
         var leadership = new Leadership(grant.Term, Clock.GetUtcNow(), window, Clock, _context.Threads, this)
         {
-            StartedAt = succession.LeadsAt,
+            StartedAt = succession.LeadingSince,
             LeaderlessBefore = succession.Leaderless,
             // Only leader work reads this, and a process may have thousands of elections without any.
             Succession = hasWork ? succession : Succession.None,
         };
         var term = new LeaderLoop(_context, leadership, grant, _events, Heartbeat, workload);
-        if (_campaign.Stops || !leadership.IsTrusted)
+        if (_campaign.IsStopped || !leadership.IsTrusted)
         {
             // Release the lease without running callbacks or work.
-            await term.GiveBackAsync();
+            await term.ReleaseUnusedAsync();
             return null;
         }
 
         // StopAsync sets its flag and then reads the term. With a barrier on both sides, one of them sees the other.
         Node.SetLeaderLoop(term);
-        if (_campaign.Stops)
+        if (_campaign.IsStopped)
             term.Resign(LossReason.Stopped);
         // The connection may have closed while the grant was in flight, when there was no term to notify yet.
         if (Node.IsTermInDoubt)
             term.Doubt();
         _events.BecameLeader(leadership);
         // From here on, the observer ignores a late notification that the lease was free before the grant.
-        Observer.Took(Node.AsLeader(leadership));
+        Observer.OnAcquired(Node.AsLeader(leadership));
         _events.Announce(leadership);
-        term.WatchTrust();
+        term.WatchTrustWindow();
         // Let callers that wait for the leadership run before telemetry and logging do.
         await Task.Yield();
         if (leadership.EndedBecause is null)
@@ -212,7 +212,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         Node.SetLeaderLoop(null);
         Heartbeat.RefreshSoon();
         if (leadership.EndedBecause is LossReason.Resigned)
-            await YieldPolicy.HoldOffAsync(_campaign);
+            await Yielding.HoldOffAsync(_campaign);
     }
 
     private async Task RecoverAsync(Exception exception)
@@ -221,7 +221,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         {
             if (Node.LeaderLoop is { } term)
                 await term.AbandonAsync();
-            ElectionLog.CampaignBroke(_context.Logger, _context.Election, exception);
+            ElectionLog.CampaignFailed(_context.Logger, _context.Election, exception);
         }
         catch (Exception)
         {
@@ -229,7 +229,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         }
 
         Node.SetLeaderLoop(null);
-        await _campaign.PauseAsync(Times.Lease);
+        await _campaign.PauseAsync(Times.LeaseDuration);
     }
 
     private static async Task<bool> ResignAsync(LeaderLoop? term, LossReason reason)
@@ -238,7 +238,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         if (term is null)
             return false;
         term.Resign(reason);
-        await term.Over;
+        await term.Completion;
         return term.Leadership.EndedBecause == reason;
     }
 
@@ -246,7 +246,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
 
     private void AdvertisePriority()
     {
-        _campaign.StandAnew();
+        _campaign.Restart();
         Heartbeat.Refresh();
     }
 

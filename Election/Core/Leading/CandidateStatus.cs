@@ -5,7 +5,7 @@ namespace AspireElection;
 /// <summary>Derives a candidate's read-only view of the election from the state of its loops.</summary>
 internal readonly struct CandidateStatus(ElectionContext context, CandidateLoop loop)
 {
-    public Leader? Leader => Node.Leadership is { } own ? Node.AsLeader(own) : loop.Observer.Other;
+    public Leader? Leader => Node.Leadership is { } own ? Node.AsLeader(own) : loop.Observer.OtherLeader;
 
     public IReadOnlyList<Member> LiveMembers
     {
@@ -22,7 +22,7 @@ internal readonly struct CandidateStatus(ElectionContext context, CandidateLoop 
     public TimeSpan StoreOutage => loop.IsRunning ? context.Health.Outage : TimeSpan.Zero;
 
     public TimeSpan TimeSinceLastIteration => loop.IsRunning
-        ? context.Clock.GetElapsedTime(Math.Min(Node.LeaderLoop?.TurnedAt ?? long.MaxValue, loop.Heartbeat.TurnedAt))
+        ? context.Clock.GetElapsedTime(Math.Min(Node.LeaderLoop?.LastIterationAt ?? long.MaxValue, loop.Heartbeat.LastIterationAt))
         : TimeSpan.Zero;
 
     private LocalNode Node => context.Node;
@@ -31,7 +31,7 @@ internal readonly struct CandidateStatus(ElectionContext context, CandidateLoop 
     {
         // The observer is read before the leadership. In the other order, a snapshot could report this node's new term
         // with IsLeader false, although the node leads in that term a moment later.
-        var (other, endsAt, seenTerm, transitions) = loop.Observer.Picture;
+        var (other, endsAt, seenTerm, transitions) = loop.Observer.View;
         var own = Node.Leadership;
         var leader = own is null ? other : Node.AsLeader(own);
         var (role, term) = (loop.RoleOf(own is not null, other), own?.Token ?? seenTerm);
@@ -49,7 +49,7 @@ internal readonly struct CandidateStatus(ElectionContext context, CandidateLoop 
             leaseRemaining,
             Node.Priority,
             transitions,
-            MembersAsSeen.Of(loop.Heartbeat.Members, Node.Id, role, term, leader))
+            MemberRoles.Reconcile(loop.Heartbeat.Members, Node.Id, role, term, leader))
         {
             StoreRoundTrip = loop.Heartbeat.RoundTrip,
         };

@@ -10,7 +10,7 @@ internal sealed class ElectionContext
     public ElectionContext(
         string election,
         IElectionStore store,
-        LeadershipTimes times,
+        ElectionDurations times,
         TimeProvider clock,
         ElectionThreads threads,
         Random random,
@@ -36,7 +36,7 @@ internal sealed class ElectionContext
 
     public StoreTime StoreTime => new(Store, Clock);
 
-    public LeadershipTimes Times { get; }
+    public ElectionDurations Times { get; }
 
     public TimeProvider Clock { get; }
 

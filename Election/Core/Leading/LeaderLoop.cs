@@ -8,36 +8,36 @@ namespace AspireElection;
 /// Runs one term: starts the leader work, renews the lease while the trust window is open, and drains on a resignation.
 /// It releases the lease only after the work has finished or the drain limit has passed.
 /// </summary>
-internal sealed class LeaderLoop : IClockWatcher
+internal sealed class LeaderLoop : IClockJumpListener
 {
-    private static readonly TimeSpan LongestStop = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ShortReleaseTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly ElectionContext _with;
+    private readonly ElectionContext _context;
     private readonly ElectionEventPublisher _events;
     private readonly MemberHeartbeat _heartbeat;
     private readonly ICandidateWorkload _workload;
-    private readonly Wake _wake;
-    private Completion _over;
+    private readonly WakeSignal _wake;
+    private LazyCompletion _completion;
     private Task _work = Task.CompletedTask;
     private int _resignReason = -1;
-    private volatile bool _doubted;
-    private volatile bool _givesBack;
+    private volatile bool _isInDoubt;
+    private volatile bool _isReleasing;
     private TimeSpan _clockOffset;
-    private long _partedTicks;
+    private long _clockJumpTicks;
     private long _renewAt;
-    private long _turnedAt;
+    private long _lastIterationAt;
     private long? _drainEndsAt;
     private bool _reportedOverrun;
 
-    public LeaderLoop(ElectionContext with, Leadership leadership, Grant grant, ElectionEventPublisher events, MemberHeartbeat heartbeat, ICandidateWorkload workload)
+    public LeaderLoop(ElectionContext context, Leadership leadership, Grant grant, ElectionEventPublisher events, MemberHeartbeat heartbeat, ICandidateWorkload workload)
     {
-        _with = with;
+        _context = context;
         _events = events;
         _heartbeat = heartbeat;
         _workload = workload;
-        _wake = new Wake(Clock, Times.Slice) { Slack = Times.Slack.ToTicksOf(Clock) };
-        _clockOffset = Clocks.Offset;
-        StartedAt = _turnedAt = Clock.GetTimestamp();
+        _wake = new WakeSignal(Clock, Times.ClockCheckInterval) { Slack = Times.Slack.ToTicksOf(Clock) };
+        _clockOffset = ClockJumps.Offset;
+        StartedAt = _lastIterationAt = Clock.GetTimestamp();
         _renewAt = grant.AnchoredAt + Times.RenewPeriod.ToTicksOf(Clock);
         Leadership = leadership;
     }
@@ -48,21 +48,21 @@ internal sealed class LeaderLoop : IClockWatcher
     /// Whether a release follows the end of the leadership. The heartbeat that reports the end is then deferred until
     /// after it.
     /// </summary>
-    public bool GivesBack => _givesBack;
+    public bool IsReleasing => _isReleasing;
 
     /// <summary>Completes when the lease is released or lost and the work has finished.</summary>
-    public Task Over => _over.Task;
+    public Task Completion => _completion.Task;
 
     /// <summary>The timestamp at which the term started.</summary>
     public long StartedAt { get; }
 
     /// <summary>The timestamp of the loop's last iteration.</summary>
-    public long TurnedAt => Volatile.Read(ref _turnedAt);
+    public long LastIterationAt => Volatile.Read(ref _lastIterationAt);
 
     /// <summary>Renews immediately, because the store or the clock suggests that the lease may be lost.</summary>
     public void Doubt()
     {
-        _doubted = true;
+        _isInDoubt = true;
         _wake.Set();
     }
 
@@ -76,17 +76,17 @@ internal sealed class LeaderLoop : IClockWatcher
     }
 
     /// <summary>Wakes the loop after another thread has ended the leadership.</summary>
-    public void Ended() => _wake.Set();
+    public void OnEnded() => _wake.Set();
 
     /// <summary>Whether the leader work has finished and no caller still holds the leadership.</summary>
-    private bool HasEnded => _work.IsCompleted && !Leadership.IsHeld;
+    private bool IsDrained => _work.IsCompleted && !Leadership.IsHeld;
 
     /// <summary>Releases a lease under which this node never led.</summary>
-    public async Task GiveBackAsync()
+    public async Task ReleaseUnusedAsync()
     {
         Leadership.End(LossReason.Stopped);
         await ReleaseAsync();
-        _over.Set();
+        _completion.Set();
     }
 
     /// <summary>Steps down after an unexpected exception, and leaves the lease to expire.</summary>
@@ -99,19 +99,19 @@ internal sealed class LeaderLoop : IClockWatcher
         }
         finally
         {
-            _over.Set();
+            _completion.Set();
         }
     }
 
     /// <summary>
     /// Registers the trust window with the deadline thread, which ends it on time even if this loop is late.
     /// </summary>
-    public void WatchTrust() => _with.Threads.WatchDeadline(Leadership, Times.Slice);
+    public void WatchTrustWindow() => _context.Threads.WatchDeadline(Leadership, Times.ClockCheckInterval);
 
     public async Task RunAsync(IReadOnlyList<Func<Leadership, Task>> whileLeading)
     {
-        Clocks.Add(this);
-        ((IClockWatcher)this).ClocksParted(Clocks.Offset);
+        ClockJumps.Add(this);
+        ((IClockJumpListener)this).OnClockJumped(ClockJumps.Offset);
         try
         {
             // If the thread pool is starved, the trust window may have closed already.
@@ -127,33 +127,33 @@ internal sealed class LeaderLoop : IClockWatcher
             if (!Leadership.IsTrusted)
                 Leadership.End(LossReason.Expired);
             else if (ResignReason is { } reason)
-                await HandOverAsync(reason);
+                await DrainAndReleaseAsync(reason);
             await AwaitWorkAsync();
             // Another thread may have ended the leadership and still be notifying listeners. No later term may start
             // before it has finished.
-            await Leadership.Told;
+            await Leadership.EndNotified;
             if (Leadership.EndedBecause is LossReason.Expired or LossReason.Lost && _work.IsCompleted)
-                await ReleaseOverAsync();
+                await ReleaseEndedTermAsync();
         }
         finally
         {
-            Clocks.Remove(this);
-            _over.Set();
+            ClockJumps.Remove(this);
+            _completion.Set();
         }
     }
 
     /// <summary>
     /// Signals the work to stop, renews until it has finished or the drain limit has passed, and releases.
     /// </summary>
-    private async Task HandOverAsync(LossReason reason)
+    private async Task DrainAndReleaseAsync(LossReason reason)
     {
-        using var span = _with.Telemetry.StartHandOver(Leadership.Token, reason);
+        using var span = _context.Telemetry.StartHandover(Leadership.Token, reason);
         using (ElectionTelemetry.StartStep("drain"))
         {
-            Leadership.TellToStop(reason);
+            Leadership.SignalStop(reason);
             WakeAfterWork();
             var limit = _drainEndsAt ??= Clock.After(Times.DrainLimit);
-            while (!HasEnded && Leadership.IsTrusted && Clock.GetTimestamp() < limit)
+            while (!IsDrained && Leadership.IsTrusted && Clock.GetTimestamp() < limit)
             {
                 await _wake.WaitUntilAsync(Math.Min(_renewAt, limit));
                 await RenewIfDueAsync();
@@ -163,7 +163,7 @@ internal sealed class LeaderLoop : IClockWatcher
         ReportOverrun();
         if (!Leadership.IsTrusted)
             reason = LossReason.Expired;
-        _givesBack = reason != LossReason.Expired;
+        _isReleasing = reason != LossReason.Expired;
         try
         {
             // Step down before the release. In the other order, two nodes would lead for a moment.
@@ -175,32 +175,32 @@ internal sealed class LeaderLoop : IClockWatcher
         }
         finally
         {
-            if (_givesBack)
-                _heartbeat.GaveBack();
+            if (_isReleasing)
+                _heartbeat.RefreshAfterRelease();
         }
     }
 
     /// <summary>Renews the lease if that is due or the term is in doubt, and schedules the next renewal.</summary>
     private async Task RenewIfDueAsync(bool isDue = false)
     {
-        Volatile.Write(ref _turnedAt, Clock.GetTimestamp());
-        SayParted();
-        if ((!isDue && !_doubted && Clock.GetTimestamp() < _renewAt) || !Leadership.IsTrusted)
+        Volatile.Write(ref _lastIterationAt, Clock.GetTimestamp());
+        ReportClockJump();
+        if ((!isDue && !_isInDoubt && Clock.GetTimestamp() < _renewAt) || !Leadership.IsTrusted)
             return;
-        _doubted = false;
+        _isInDoubt = false;
         var sentAt = Clock.GetTimestamp();
         _renewAt = sentAt + Times.RenewPeriod.ToTicksOf(Clock);
-        using var span = _with.Telemetry.StartRenewal(Leadership.Token);
+        using var span = _context.Telemetry.StartRenewal(Leadership.Token);
         try
         {
             using var limit = new CancellationTokenSource(Times.RenewPeriod, Clock);
             // The timeout applies even if the store ignores its token, so that the loop can retry.
-            var answer = await _with.Store.RenewAsync(Leadership.Term, Times.Lease, limit.Token).Within(Timeout.InfiniteTimeSpan, Clock, limit.Token);
-            _with.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), null);
-            _with.Health.Reached();
-            if (answer == RenewAnswer.Lost)
-                EndLost();
-            else if (Leadership.Extend(sentAt + Times.Trust.ToTicksOf(Clock)))
+            var result = await _context.Store.RenewAsync(Leadership.Term, Times.LeaseDuration, limit.Token).WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
+            _context.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), null);
+            _context.Health.RecordSuccess();
+            if (result == RenewAnswer.Lost)
+                StepDownAsLost();
+            else if (Leadership.Extend(sentAt + Times.TrustDuration.ToTicksOf(Clock)))
                 _events.Renewed(Leadership);
         }
         catch (Exception thrown)
@@ -208,20 +208,20 @@ internal sealed class LeaderLoop : IClockWatcher
             // Only the timeout cancels a renewal.
             var exception = thrown is OperationCanceledException ? new TimeoutException() : thrown;
             // The renewal may or may not have been applied, so the trust window is neither extended nor closed.
-            _with.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), exception);
+            _context.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), exception);
             ElectionTelemetry.Fail(span, exception);
-            _with.Health.Failed(exception);
+            _context.Health.RecordFailure(exception);
             ElectionLog.RenewalUnknown(
-                Logger, Leadership.Term.Election, Leadership.Token, Leadership.TrustLeft.TotalMilliseconds, _with.Health.Trouble);
+                Logger, Leadership.Term.Election, Leadership.Token, Leadership.TrustLeft.TotalMilliseconds, _context.Health.Error);
             _renewAt = Clock.After(Times.RenewPeriod / 4);
         }
     }
 
-    private void EndLost()
+    private void StepDownAsLost()
     {
         var left = Leadership.TrustLeft;
         if (Leadership.End(LossReason.Lost) && left > TimeSpan.Zero)
-            ElectionLog.StoreBrokeItsWord(Logger, _with.Store.Kind, Leadership.Term.Election, Leadership.Token, left.TotalMilliseconds);
+            ElectionLog.StoreLostLease(Logger, _context.Store.Kind, Leadership.Term.Election, Leadership.Token, left.TotalMilliseconds);
     }
 
     private async Task ReleaseAsync()
@@ -229,13 +229,13 @@ internal sealed class LeaderLoop : IClockWatcher
         try
         {
             // Shutdown waits only briefly. If the store hangs, the lease expires anyway.
-            await ReleaseWithinAsync(ResignReason == LossReason.Stopped && Times.Lease > LongestStop ? LongestStop : Times.Lease);
-            _with.Health.Reached();
+            await ReleaseWithinAsync(ResignReason == LossReason.Stopped && Times.LeaseDuration > ShortReleaseTimeout ? ShortReleaseTimeout : Times.LeaseDuration);
+            _context.Health.RecordSuccess();
         }
         catch (Exception exception)
         {
-            _with.Health.Failed(exception);
-            ElectionLog.ReleaseFailed(Logger, Leadership.Term.Election, Leadership.Token, _with.Health.Trouble);
+            _context.Health.RecordFailure(exception);
+            ElectionLog.ReleaseFailed(Logger, Leadership.Term.Election, Leadership.Token, _context.Health.Error);
         }
     }
 
@@ -244,32 +244,32 @@ internal sealed class LeaderLoop : IClockWatcher
     /// and its response lost, and other nodes should not wait for that. The timeout is short, because the store is
     /// probably unavailable and the next campaign waits for this.
     /// </summary>
-    private async Task ReleaseOverAsync()
+    private async Task ReleaseEndedTermAsync()
     {
         try
         {
-            await ReleaseWithinAsync(Times.RetryPeriod < LongestStop ? Times.RetryPeriod : LongestStop);
+            await ReleaseWithinAsync(Times.RetryPeriod < ShortReleaseTimeout ? Times.RetryPeriod : ShortReleaseTimeout);
         }
         catch (Exception exception)
         {
-            _with.Health.Failed(exception);
+            _context.Health.RecordFailure(exception);
         }
     }
 
-    private async Task ReleaseWithinAsync(TimeSpan atMost)
+    private async Task ReleaseWithinAsync(TimeSpan timeout)
     {
-        using var limit = new CancellationTokenSource(atMost, Clock);
-        await _with.Store.ReleaseAsync(Leadership.Term, limit.Token).Within(atMost, Clock);
+        using var limit = new CancellationTokenSource(timeout, Clock);
+        await _context.Store.ReleaseAsync(Leadership.Term, limit.Token).WithTimeout(timeout, Clock);
     }
 
-    private Task StartWork(IReadOnlyList<Func<Leadership, Task>> whileLeading) => _with.Threads.Start(() => RunWorkAsync(whileLeading));
+    private Task StartWork(IReadOnlyList<Func<Leadership, Task>> whileLeading) => _context.Threads.Start(() => RunWorkAsync(whileLeading));
 
     /// <summary>
     /// Starts each function separately. Otherwise one that throws or blocks before its first await would prevent the
     /// others from starting, or let the lease be released while they still run.
     /// </summary>
     private Task RunWorkAsync(IReadOnlyList<Func<Leadership, Task>> whileLeading) =>
-        Task.WhenAll(whileLeading.Select(work => _with.Threads.Start(() => RunAsync(work))));
+        Task.WhenAll(whileLeading.Select(work => _context.Threads.Start(() => RunAsync(work))));
 
     private async Task RunAsync(Func<Leadership, Task> work)
     {
@@ -297,57 +297,57 @@ internal sealed class LeaderLoop : IClockWatcher
             return;
         WakeAfterWork();
         var drainEndsAt = _drainEndsAt ??= Clock.After(Times.DrainLimit);
-        var limit = Clock.After(Times.DrainLimit + Times.Lease);
+        var limit = Clock.After(Times.DrainLimit + Times.LeaseDuration);
         while (!_work.IsCompleted && Clock.GetTimestamp() < limit)
         {
             // Report progress, so that the health check does not mistake this wait for a hang.
-            Volatile.Write(ref _turnedAt, Clock.GetTimestamp());
-            await _wake.WaitUntilAsync(Math.Min(_reportedOverrun ? limit : drainEndsAt, Clock.After(Times.Lease)));
+            Volatile.Write(ref _lastIterationAt, Clock.GetTimestamp());
+            await _wake.WaitUntilAsync(Math.Min(_reportedOverrun ? limit : drainEndsAt, Clock.After(Times.LeaseDuration)));
             ReportOverrun();
         }
     }
 
     private void ReportOverrun()
     {
-        if (_reportedOverrun || HasEnded || Clock.GetTimestamp() < _drainEndsAt)
+        if (_reportedOverrun || IsDrained || Clock.GetTimestamp() < _drainEndsAt)
             return;
         _reportedOverrun = true;
         ElectionLog.WorkOutlivesTerm(Logger, Leadership.Term.Election, Leadership.Token, Times.DrainLimit.TotalSeconds, _workload.DescribeRunningWork());
     }
 
     private void WakeAfterWork() => _ = _work.ContinueWith(
-        static (_, wake) => ((Wake)wake!).Set(), _wake, CancellationToken.None,
+        static (_, wake) => ((WakeSignal)wake!).Set(), _wake, CancellationToken.None,
         TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     /// <summary>
     /// Renews immediately, because the pause that made the clocks diverge may have outlasted the lease.
     /// </summary>
-    void IClockWatcher.ClocksParted(TimeSpan offset)
+    void IClockJumpListener.OnClockJumped(TimeSpan offset)
     {
-        var apart = offset - _clockOffset;
-        if (apart.Duration() <= (Times.Margin > Times.Slice ? Times.Margin : Times.Slice))
+        var jump = offset - _clockOffset;
+        if (jump.Duration() <= (Times.Margin > Times.ClockCheckInterval ? Times.Margin : Times.ClockCheckInterval))
             return;
         _clockOffset = offset;
-        Interlocked.Exchange(ref _partedTicks, apart.Ticks);
+        Interlocked.Exchange(ref _clockJumpTicks, jump.Ticks);
         Doubt();
     }
 
-    private void SayParted()
+    private void ReportClockJump()
     {
-        if (Interlocked.Exchange(ref _partedTicks, 0) is not 0 and var ticks)
+        if (Interlocked.Exchange(ref _clockJumpTicks, 0) is not 0 and var ticks)
         {
-            _with.Telemetry.ClockJumped();
+            _context.Telemetry.ClockJumped();
             ElectionLog.ClockJumped(Logger, TimeSpan.FromTicks(ticks).TotalSeconds);
         }
     }
 
-    private LeadershipTimes Times => _with.Times;
+    private ElectionDurations Times => _context.Times;
 
-    private TimeProvider Clock => _with.Clock;
+    private TimeProvider Clock => _context.Clock;
 
-    private ILogger Logger => _with.Logger;
+    private ILogger Logger => _context.Logger;
 
-    private ClockWatch Clocks => Ticker.Of(Clock).Clocks;
+    private ClockJumpDetector ClockJumps => Ticker.Of(Clock).ClockJumps;
 
     private LossReason? ResignReason => Volatile.Read(ref _resignReason) is >= 0 and var reason ? (LossReason)reason : null;
 }

@@ -6,14 +6,14 @@ namespace AspireElection;
 /// <summary>
 /// Tracks whether the store is available. It logs when an outage starts, once a minute during it, and when it ends.
 /// </summary>
-internal sealed class StoreHealth(ElectionContext with)
+internal sealed class StoreHealth(ElectionContext context)
 {
-    private static readonly TimeSpan Reminder = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReminderInterval = TimeSpan.FromMinutes(1);
 
-    private long _lastReached = with.Clock.GetTimestamp();
+    private long _lastSuccessAt = context.Clock.GetTimestamp();
     private long _nextReminder;
     private long _failedAt = long.MinValue;
-    private string? _trouble;
+    private string? _error;
     private volatile bool _refusesHeartbeats;
     private volatile bool _isUnsuitable;
 
@@ -21,12 +21,12 @@ internal sealed class StoreHealth(ElectionContext with)
     public bool IsUnsuitable { get => _isUnsuitable; set => _isUnsuitable = value; }
 
     /// <summary>A one-line description of the current error, or null while the store is available.</summary>
-    public string? Trouble
+    public string? Error
     {
         get
         {
             lock (this)
-                return _trouble ?? (IsSilent ? $"{Store} has not responded yet." : null);
+                return _error ?? (IsOverdue ? $"{Store} has not responded yet." : null);
         }
     }
 
@@ -36,7 +36,7 @@ internal sealed class StoreHealth(ElectionContext with)
         get
         {
             lock (this)
-                return _trouble is null && !IsSilent ? TimeSpan.Zero : with.Clock.GetElapsedTime(_lastReached);
+                return _error is null && !IsOverdue ? TimeSpan.Zero : context.Clock.GetElapsedTime(_lastSuccessAt);
         }
     }
 
@@ -47,21 +47,21 @@ internal sealed class StoreHealth(ElectionContext with)
     /// Whether a response is overdue, given that a heartbeat is sent at least once per lease duration. Without this
     /// check, a frozen server would appear available until that heartbeat timed out.
     /// </summary>
-    private bool IsSilent => with.Clock.GetElapsedTime(_lastReached) > with.Times.Lease + with.Times.RetryPeriod;
+    private bool IsOverdue => context.Clock.GetElapsedTime(_lastSuccessAt) > context.Times.LeaseDuration + context.Times.RetryPeriod;
 
-    public void Reached()
+    public void RecordSuccess()
     {
         if (_isUnsuitable)
             return;
         lock (this)
         {
-            if (_trouble is not null)
+            if (_error is not null)
             {
-                _trouble = null;
-                ElectionLog.StoreIsBack(with.Logger, Store, with.Election, with.Clock.GetElapsedTime(_lastReached).TotalSeconds);
+                _error = null;
+                ElectionLog.StoreRecovered(context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds);
             }
 
-            _lastReached = with.Clock.GetTimestamp();
+            _lastSuccessAt = context.Clock.GetTimestamp();
         }
     }
 
@@ -69,32 +69,32 @@ internal sealed class StoreHealth(ElectionContext with)
     /// Counts a read as a success, unless heartbeats are refused: a replica or a server with a full disk still serves
     /// reads.
     /// </summary>
-    public void SawSeat()
+    public void RecordRead()
     {
         if (!_refusesHeartbeats)
-            Reached();
+            RecordSuccess();
     }
 
-    public void HeartbeatEnded(bool wasRefused) => _refusesHeartbeats = wasRefused;
+    public void RecordHeartbeat(bool wasRefused) => _refusesHeartbeats = wasRefused;
 
-    public void Failed(Exception exception)
+    public void RecordFailure(Exception exception)
     {
         lock (this)
         {
-            var first = _trouble is null;
-            Interlocked.Exchange(ref _failedAt, with.Clock.GetTimestamp());
-            _trouble = Describe(exception);
-            if (!first && with.Clock.GetTimestamp() < _nextReminder)
+            var first = _error is null;
+            Interlocked.Exchange(ref _failedAt, context.Clock.GetTimestamp());
+            _error = Describe(exception);
+            if (!first && context.Clock.GetTimestamp() < _nextReminder)
                 return;
-            _nextReminder = with.Clock.After(Reminder);
+            _nextReminder = context.Clock.After(ReminderInterval);
             if (first)
-                ElectionLog.StoreIsAway(with.Logger, Store, with.Election, _trouble);
+                ElectionLog.StoreUnavailable(context.Logger, Store, context.Election, _error);
             else
-                ElectionLog.StoreIsStillAway(with.Logger, Store, with.Election, with.Clock.GetElapsedTime(_lastReached).TotalSeconds, _trouble);
+                ElectionLog.StoreStillUnavailable(context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds, _error);
         }
     }
 
-    private string Store => with.Store.Kind;
+    private string Store => context.Store.Kind;
 
     private string Describe(Exception exception) => exception switch
     {

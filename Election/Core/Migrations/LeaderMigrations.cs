@@ -13,29 +13,29 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
 
     private ElectionContext Context => node.Context;
 
-    public Task BeginAsync(Leadership held)
+    public Task StartAsync(Leadership leadership)
     {
         migrator.Start();
-        _ = FollowAsync(held);
+        _ = MonitorAsync(leadership);
         return Task.CompletedTask;
     }
 
-    private async Task FollowAsync(Leadership held)
+    private async Task MonitorAsync(Leadership leadership)
     {
         try
         {
-            while (!await migrator.Recorded.CompletesWithinAsync(CheckInterval, Context.Clock, held.Resigning))
+            while (!await migrator.Recorded.CompletesWithinAsync(CheckInterval, Context.Clock, leadership.Resigning))
             {
-                held.Resigning.ThrowIfCancellationRequested();
-                if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(held.Resigning))
+                leadership.Resigning.ThrowIfCancellationRequested();
+                if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(leadership.Resigning))
                 {
                     await YieldAsync();
                     return;
                 }
             }
 
-            await migrator.Succeeded.WaitAsync(held.Resigning);
-            await MirrorAsync(held, await migrator.Reader.ReadAsync(null, held.Resigning));
+            await migrator.Succeeded.WaitAsync(leadership.Resigning);
+            await MirrorAsync(leadership, await migrator.Reader.ReadAsync(null, leadership.Resigning));
         }
         catch (OperationCanceledException)
         {
@@ -61,12 +61,12 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     /// Nodes of earlier releases read only the main ledger. Without the mirror they repeat the migrations, which is
     /// safe, so a failure is only logged.
     /// </summary>
-    private Task MirrorAsync(Leadership held, MigrationRecord record)
+    private Task MirrorAsync(Leadership leadership, MigrationRecord record)
     {
         if (record.Main.State is { State: "done" } mirrored && mirrored.DoneVersion == migrator.Version)
             return Task.CompletedTask;
         var state = record.Job.State ?? new JobState { Job = MigrationJob.JobName, Schedule = migrator.Job.Settings.Schedule.ToString() };
-        var notes = new JobNotes(MigrationJob.JobName, held, Context.Store, Context.Clock, Context.Times.RetryPeriod, Context.Logger);
-        return notes.TryWriteAsync(state with { State = "done", DoneVersion = migrator.Version, LastError = null, Progress = null, Interrupted = 0 });
+        var writer = new JobStateWriter(MigrationJob.JobName, leadership, Context.Store, Context.Clock, Context.Times.RetryPeriod, Context.Logger);
+        return writer.TryWriteAsync(state with { State = "done", DoneVersion = migrator.Version, LastError = null, Progress = null, Interrupted = 0 });
     }
 }

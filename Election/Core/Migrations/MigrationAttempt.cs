@@ -18,10 +18,10 @@ internal sealed class MigrationAttempt(Migrator migrator, Func<MigrationRecord, 
     /// <returns>Null if the migrations have succeeded, otherwise the error.</returns>
     public async Task<string?> RunAsync(MigrationElection election, CancellationToken stopping)
     {
-        await using var candidate = election.NewCandidate();
+        await using var candidate = election.CreateCandidate();
         candidate.AddWork(MigrateAsync);
         await candidate.StartAsync(stopping);
-        var polls = migrator.NewPolls();
+        var polls = migrator.CreatePollBackoff();
         while (!await _result.Task.CompletesWithinAsync(polls.Next(), candidate.Context.Clock, stopping))
         {
             stopping.ThrowIfCancellationRequested();
@@ -40,7 +40,7 @@ internal sealed class MigrationAttempt(Migrator migrator, Func<MigrationRecord, 
         return await _result.Task;
     }
 
-    private async Task MigrateAsync(Leadership held)
+    private async Task MigrateAsync(Leadership leadership)
     {
         // The candidate campaigns again if it loses the lease, but a new attempt must wait for the backoff.
         if (Interlocked.Exchange(ref _hasLease, 1) == 1)
@@ -48,14 +48,14 @@ internal sealed class MigrationAttempt(Migrator migrator, Func<MigrationRecord, 
         const string Interrupted = "the migration lease was lost";
         try
         {
-            var record = await migrator.Reader.ReadAsync(null, held.Resigning, holdsLease: true);
+            var record = await migrator.Reader.ReadAsync(null, leadership.Resigning, holdsLease: true);
             if (isShared(record))
             {
                 _result.SetResult(null);
                 return;
             }
 
-            var end = await migrator.RunJobAsync(held, record, repeatsAll);
+            var end = await migrator.RunJobAsync(leadership, record, repeatsAll);
             _result.SetResult(end.Outcome == JobRun.Done ? null : end.Text ?? Interrupted);
         }
         finally

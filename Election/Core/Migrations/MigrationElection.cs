@@ -11,7 +11,7 @@ namespace AspireElection.Migrations;
 internal sealed class MigrationElection(string name, Candidate node, ElectionOptions options)
 {
     private const string Suffix = ".migrations";
-    private const int LongestName = 128;
+    private const int MaxNameLength = 128;
     private const int HashBytes = 8;
 
     public string Name => name;
@@ -22,38 +22,38 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
     /// </summary>
     public static string NameOf(string election, Func<string, bool>? isTaken = null)
     {
-        if (election.Length + Suffix.Length <= LongestName && isTaken?.Invoke(election + Suffix) != true)
+        if (election.Length + Suffix.Length <= MaxNameLength && isTaken?.Invoke(election + Suffix) != true)
             return election + Suffix;
         var ending = $"-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(election)), 0, HashBytes)}{Suffix}";
-        return election[..Math.Min(election.Length, LongestName - ending.Length)] + ending;
+        return election[..Math.Min(election.Length, MaxNameLength - ending.Length)] + ending;
     }
 
     /// <summary>Creates a candidate for one attempt, without the application's callbacks, work or priority.</summary>
-    public Candidate NewCandidate()
+    public Candidate CreateCandidate()
     {
         var context = node.Context;
-        var own = new ElectionOptions
+        var migrationOptions = new ElectionOptions
         {
             NodeId = node.Id.NodeId,
             InstanceId = options.InstanceId,
-            LeaseDuration = context.Times.Lease,
+            LeaseDuration = context.Times.LeaseDuration,
             RenewPeriod = context.Times.RenewPeriod,
             Margin = context.Times.Margin,
             RetryPeriod = context.Times.RetryPeriod,
             DrainLimit = context.Times.DrainLimit,
             NodeTimeout = options.NodeTimeout,
-            ReplacesDeadAtOnce = options.ReplacesDeadAtOnce,
+            FailoverOnProcessExit = options.FailoverOnProcessExit,
             // Only the stricter choice carries over: a Redis connection reset should not interrupt a migration.
             FailoverOnDisconnect = options.FailoverOnDisconnect == false ? false : null,
         };
-        return new Candidate(name, context.Store, own, new WarningsOnly(context.Logger), context.Clock, context.Threads, context.Random, CandidatePurpose.Migrations);
+        return new Candidate(name, context.Store, migrationOptions, new WarningsOnlyLogger(context.Logger), context.Clock, context.Threads, context.Random, CandidatePurpose.Migrations);
     }
 
     /// <summary>
     /// Suppresses informational messages, because a second "became leader" in the log would look like a change of
     /// leader.
     /// </summary>
-    private sealed class WarningsOnly(ILogger logger) : ILogger
+    private sealed class WarningsOnlyLogger(ILogger logger) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => logger.BeginScope(state);

@@ -58,6 +58,6 @@ internal sealed class MigrationReader(ElectionContext context, string migrationE
         // The timeout protects against a store that ignores its cancellation token.
         Task<MigrationRecord> ReadOnceAsync() =>
             MigrationRecord.ReadAsync(context.Store, context.Election, migrationElection, holdsLease, cancellationToken)
-                .WaitAsync(context.Times.Lease + RequestBound.Longest, context.Clock, cancellationToken);
+                .WaitAsync(context.Times.LeaseDuration + RequestTimeout.Max, context.Clock, cancellationToken);
     }
 }

@@ -81,10 +81,10 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         if (!StoreCapabilities.Of(ledger).LedgerReadsNeedLeader)
             return await ledger.ReadAsync(migrationElection, Key, cancellationToken);
         using var timeout = new CancellationTokenSource(QuorumTimeout, BootClock.Instance);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
         {
-            return await ledger.ReadAsync(migrationElection, Key, either.Token);
+            return await ledger.ReadAsync(migrationElection, Key, linked.Token);
         }
         catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

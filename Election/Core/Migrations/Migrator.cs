@@ -11,7 +11,7 @@ namespace AspireElection.Migrations;
 internal sealed class Migrator
 #pragma warning restore CA1001
 {
-    private static readonly JobRetry Retry = new() { LongestPause = TimeSpan.FromSeconds(30) };
+    private static readonly JobRetry Retry = new() { MaxDelay = TimeSpan.FromSeconds(30) };
 
     private readonly Candidate _node;
     private readonly ElectionContext _context;
@@ -60,7 +60,7 @@ internal sealed class Migrator
     /// Reads the record ahead of a failover. This also creates the store's database on a first start, without which no
     /// leader could be elected.
     /// </summary>
-    public void Prepare() => _ = Apart.Start(() => _context.Threads.Start(() => Reader.ReadAsync(null, _stopping.Token)));
+    public void Prepare() => _ = DetachedTask.Start(() => _context.Threads.Start(() => Reader.ReadAsync(null, _stopping.Token)));
 
     /// <summary>Starts migrating. Idempotent.</summary>
     public void Start()
@@ -68,7 +68,7 @@ internal sealed class Migrator
         lock (_gate)
         {
             if (!_stopping.IsCancellationRequested)
-                _loop ??= Apart.Start(() => _context.Threads.Start(RunAsync));
+                _loop ??= DetachedTask.Start(() => _context.Threads.Start(RunAsync));
         }
     }
 
@@ -116,14 +116,14 @@ internal sealed class Migrator
     /// Creates the polling backoff used while another node migrates. It starts short, because most runs have nothing to
     /// do.
     /// </summary>
-    public Backoff NewPolls() => new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
+    public Backoff CreatePollBackoff() => new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
 
     /// <summary>Runs the steps and records the run, under the migration lease.</summary>
-    public Task<JobEnd> RunJobAsync(Leadership held, MigrationRecord record, bool repeatsAll)
+    public Task<JobResult> RunJobAsync(Leadership leadership, MigrationRecord record, bool repeatsAll)
     {
         _job.NextRun = (record, repeatsAll);
-        var notes = new JobNotes(Job.Name, held, _context.Store, _context.Clock, _context.Times.RetryPeriod, _context.Logger);
-        return new JobPlan(Job, notes, held, record.Job, _context.Clock).RunAsync(held.Resigning);
+        var writer = new JobStateWriter(Job.Name, leadership, _context.Store, _context.Clock, _context.Times.RetryPeriod, _context.Logger);
+        return new JobPlan(Job, writer, leadership, record.Job, _context.Clock).RunAsync(leadership.Resigning);
     }
 
     private void CountWaiters(int change)
@@ -164,7 +164,7 @@ internal sealed class Migrator
 
     private async Task MigrateAsync(CancellationToken stopping)
     {
-        var log = NewLog();
+        var log = CreateLog();
         var record = await Reader.ReadAsync(log, stopping);
         if (!_runAgain.Task.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
             return;
@@ -182,8 +182,8 @@ internal sealed class Migrator
             if (await new MigrationAttempt(this, IsShared, repeatsAll, log).RunAsync(_election, stopping) is not { } error)
                 return;
             _hasFailed = true;
-            var retryAt = _context.Clock.After(Retry.PauseAfter(failures)!.Value);
-            while (_context.Clock.GetTimestamp() < retryAt && !await _runAgain.Task.CompletesWithinAsync(Retry.FirstPause, _context.Clock, stopping))
+            var retryAt = _context.Clock.After(Retry.GetDelay(failures)!.Value);
+            while (_context.Clock.GetTimestamp() < retryAt && !await _runAgain.Task.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))
             {
                 stopping.ThrowIfCancellationRequested();
                 log.Report($"the last attempt failed and will be retried: {error}");
@@ -204,14 +204,14 @@ internal sealed class Migrator
         if (!Recorded.IsCompleted || record.Job.State?.State is not ("done" or "running"))
             return false;
         var check = _job.IsUpToDateAsync(record, stopping);
-        while (!await check.CompletesWithinAsync(Retry.FirstPause, _context.Clock, stopping) && !stopping.IsCancellationRequested)
+        while (!await check.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping) && !stopping.IsCancellationRequested)
             log.Report("the database has not responded yet");
         return await check.WaitAsync(stopping) == true;
     }
 
     private async Task ObserveAsync(CancellationToken stopping)
     {
-        var (log, polls) = (NewLog(), NewPolls());
+        var (log, polls) = (CreateLog(), CreatePollBackoff());
         while (true)
         {
             var record = await Reader.ReadAsync(log, stopping);
@@ -222,5 +222,5 @@ internal sealed class Migrator
         }
     }
 
-    private WaitLog NewLog() => new(Job.Name, _context.Election, _context.Clock, _context.Logger);
+    private WaitLog CreateLog() => new(Job.Name, _context.Election, _context.Clock, _context.Logger);
 }

@@ -64,7 +64,7 @@ public sealed class Candidacy
     public TimeSpan RetryPeriod { get => field > TimeSpan.Zero ? field : LeaseDuration / 5; init; }
 
     /// <summary>See <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
-    internal bool ReplacesDisconnected { get; init; }
+    internal bool FailoverOnDisconnect { get; init; }
 
     /// <summary>
     /// Whether an unreleased lease must expire first, even if the store sees that its holder has disconnected.
@@ -108,18 +108,18 @@ public sealed class Candidacy
             Volatile.Write(ref _lastSeen, sighting);
         if (sighting.Leader is not { } leader)
             return;
-        Raise(ref _highestToken, leader.Term);
+        RaiseTo(ref _highestToken, leader.Term);
         if (leader.Incarnation == Id.Incarnation)
             return;
-        Raise(ref _highestTokenOfOthers, leader.Term);
-        SeenTerms.Add(ref _known, sighting);
+        RaiseTo(ref _highestTokenOfOthers, leader.Term);
+        ObservedTerms.Add(ref _known, sighting);
     }
 
     /// <summary>Adds the terms that this node observed before it started campaigning.</summary>
     internal void Remember(IReadOnlyList<Sighting> known)
     {
         foreach (var term in known)
-            SeenTerms.Add(ref _known, term, mayBeOld: true);
+            ObservedTerms.Add(ref _known, term, mayBeStale: true);
     }
 
     /// <summary>
@@ -158,8 +158,8 @@ public sealed class Candidacy
     /// <summary>Records an observed fencing token, so that the next term gets a higher one.</summary>
     public void SawToken(long token)
     {
-        Raise(ref _highestToken, token);
-        Raise(ref _highestTokenOfOthers, token);
+        RaiseTo(ref _highestToken, token);
+        RaiseTo(ref _highestTokenOfOthers, token);
     }
 
     /// <summary>
@@ -190,9 +190,9 @@ public sealed class Candidacy
     /// <summary>
     /// Reports that the leader's connection cannot be monitored, so a failover must wait for its lease to expire.
     /// </summary>
-    internal void CannotReplace(string trouble) => _listener?.CannotReplace(trouble);
+    internal void CannotReplace(string error) => _listener?.CannotReplace(error);
 
-    private static void Raise(ref long highest, long token)
+    private static void RaiseTo(ref long highest, long token)
     {
         long known;
         while ((known = Interlocked.Read(ref highest)) < token)

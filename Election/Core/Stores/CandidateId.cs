@@ -13,10 +13,10 @@ namespace AspireElection;
 public readonly record struct CandidateId(string NodeId, string Incarnation)
 {
     /// <summary>Gets the name of the node.</summary>
-    public string NodeId { get; init; } = ForeignText.Line(NodeId);
+    public string NodeId { get; init; } = UntrustedText.Line(NodeId);
 
     /// <summary>Gets the nonce that identifies this start of the node.</summary>
-    public string Incarnation { get; init; } = ForeignText.Line(Incarnation);
+    public string Incarnation { get; init; } = UntrustedText.Line(Incarnation);
 
     /// <summary>
     /// Gets the <see cref="ElectionOptions.InstanceId"/> part of the incarnation, or the whole incarnation if no
@@ -28,13 +28,13 @@ public readonly record struct CandidateId(string NodeId, string Incarnation)
     /// <param name="nodeId">The name of the node.</param>
     /// <param name="instanceId">The hosting environment's name for the instance, or null.</param>
     /// <param name="random">Generates the nonce.</param>
-    /// <param name="life">
-    /// Identifies the <see cref="Neighbours.LifeSocket"/> through which other nodes detect that the process has exited,
+    /// <param name="socketId">
+    /// Identifies the <see cref="Neighbours.LivenessSocket"/> through which other nodes detect that the process has exited,
     /// or null if there is none.
     /// </param>
-    internal static CandidateId New(string nodeId, string? instanceId, Random random, string? life = null)
+    internal static CandidateId Create(string nodeId, string? instanceId, Random random, string? socketId = null)
     {
-        var nonce = life + random.NextInt64(1L << 48).ToString("x12", System.Globalization.CultureInfo.InvariantCulture);
+        var nonce = socketId + random.NextInt64(1L << 48).ToString("x12", System.Globalization.CultureInfo.InvariantCulture);
         return new CandidateId(nodeId, instanceId is { Length: > 0 } ? $"{instanceId}.{nonce}" : nonce);
     }
 

@@ -16,7 +16,11 @@ public sealed record Grant(Term Term, long AnchoredAt)
     /// Gets a value indicating whether the previous term was released rather than ended by a failure. It is null if
     /// there was no previous term, or if the store reports this only to observers. For display only.
     /// </summary>
-    public bool? GivenBack { get; init; }
+    public bool? PreviousTermReleased { get; init; }
+
+    /// <summary>The previous name of <see cref="PreviousTermReleased"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public bool? GivenBack { get => PreviousTermReleased; init => PreviousTermReleased = value; }
 
     /// <summary>
     /// The time since the previous leader's session ended without a release, or zero if the store did not observe that.

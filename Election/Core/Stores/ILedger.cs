@@ -26,7 +26,7 @@ namespace AspireElection;
 public interface ILedger
 {
     /// <summary>The key under which a leader writes the handover note for its successor.</summary>
-    internal const string HandOverKey = "handover";
+    internal const string HandoverKey = "handover";
 
     /// <summary>Reads all entries of an election whose keys start with <paramref name="prefix"/>.</summary>
     /// <param name="election">The name of the election.</param>

@@ -8,30 +8,30 @@ namespace AspireElection;
 /// </summary>
 internal static class LeaseWaiter
 {
-    public static async ValueTask<Grant> AcquireAsync(IPlaceInLine place, TimeProvider clock, CancellationToken cancellationToken)
+    public static async ValueTask<Grant> AcquireAsync(IQueueEntry entry, TimeProvider clock, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var cancelling = cancellationToken.UnsafeRegister(static wake => ((Wake)wake!).Set(), place.Wake);
+        using var registration = cancellationToken.UnsafeRegister(static wake => ((WakeSignal)wake!).Set(), entry.Wake);
         Grant? grant = null;
         try
         {
-            await place.EnterAsync(cancellationToken);
+            await entry.EnterAsync(cancellationToken);
             while (grant is null)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                var prospect = await place.LookAsync(cancellationToken);
-                var dueAt = prospect.DueAt(clock);
+                var window = await entry.GetAcquireWindowAsync(cancellationToken);
+                var dueAt = window.DueAt(clock);
                 if (dueAt <= clock.GetTimestamp())
-                    grant = await place.TakeAsync(cancellationToken);
+                    grant = await entry.TryAcquireAsync(cancellationToken);
                 else
-                    await place.Wake.WaitUntilAsync(Math.Min(dueAt, prospect.LookAgainAt));
+                    await entry.Wake.WaitUntilAsync(Math.Min(dueAt, window.RecheckAt));
             }
 
             return grant;
         }
         finally
         {
-            await place.LeaveAsync(grant is not null ? WaitEnd.Granted : cancellationToken.IsCancellationRequested ? WaitEnd.Cancelled : WaitEnd.Failed);
+            await entry.LeaveAsync(grant is not null ? WaitOutcome.Granted : cancellationToken.IsCancellationRequested ? WaitOutcome.Canceled : WaitOutcome.Failed);
         }
     }
 }

@@ -9,16 +9,16 @@ namespace AspireElection;
 internal sealed class Observation(Observations observations, string election, CancellationToken cancellation)
     : IAsyncEnumerable<Sighting>, IAsyncEnumerator<Sighting>
 {
-    private readonly NewsQueue<Sighting> _news = new(Observations.Kept);
-    private CancellationTokenSource? _either;
-    private ObservedSeat? _seat;
+    private readonly NotificationQueue<Sighting> _queue = new(Observations.BufferSize);
+    private CancellationTokenSource? _linkedCancellation;
+    private ObservedLease? _lease;
     private Sighting? _current;
 
     public Sighting Current
     {
         get
         {
-            if (_current is null && _news.TryRead(out var next))
+            if (_current is null && _queue.TryRead(out var next))
                 _current = next;
             return _current!;
         }
@@ -29,14 +29,14 @@ internal sealed class Observation(Observations observations, string election, Ca
     {
         if (!cancellation.CanBeCanceled || !cancellationToken.CanBeCanceled || cancellation == cancellationToken)
             return new Observation(observations, election, cancellation.CanBeCanceled ? cancellation : cancellationToken);
-        var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, cancellationToken);
-        return new Observation(observations, election, either.Token) { _either = either };
+        var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, cancellationToken);
+        return new Observation(observations, election, linked.Token) { _linkedCancellation = linked };
     }
 
     public ValueTask<bool> MoveNextAsync()
     {
         using var detached = CallerContext.Leave();
-        if (_seat is not null)
+        if (_lease is not null)
         {
             // Consume the current item even if the caller did not read it.
             _ = Current;
@@ -46,33 +46,33 @@ internal sealed class Observation(Observations observations, string election, Ca
         {
             if (cancellation.IsCancellationRequested)
                 return ValueTask.FromCanceled<bool>(cancellation);
-            _seat = observations.Join(election, this);
+            _lease = observations.Join(election, this);
         }
 
-        return _news.WaitAsync(cancellation);
+        return _queue.WaitAsync(cancellation);
     }
 
     public ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
-        if (Interlocked.Exchange(ref _seat, null) is { } seat)
+        if (Interlocked.Exchange(ref _lease, null) is { } lease)
         {
-            observations.Leave(seat, this);
+            observations.Leave(lease, this);
             // Release a reader on another thread, which would otherwise wait forever.
-            End(null);
+            Complete(null);
         }
 
-        _either?.Dispose();
+        _linkedCancellation?.Dispose();
         return ValueTask.CompletedTask;
     }
 
     /// <summary>Queues a sighting. If the observer is too slow, its oldest sighting is dropped.</summary>
-    public void Tell(Sighting sighting)
+    public void Enqueue(Sighting sighting)
     {
-        if (!_news.Add(sighting))
-            observations.Dropped(election);
+        if (!_queue.Add(sighting))
+            observations.ReportDropped(election);
     }
 
     /// <summary>Completes the stream after the queued sightings, optionally with an error.</summary>
-    public void End(Exception? reason) => _news.End(reason);
+    public void Complete(Exception? error) => _queue.Complete(error);
 }

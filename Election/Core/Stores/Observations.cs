@@ -8,27 +8,27 @@ namespace AspireElection;
 /// </summary>
 /// <param name="dropped">Called with the name of the election for each sighting that a slow observer misses.</param>
 /// <param name="watch">Creates the watch of a lease, without starting it.</param>
-internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, ISeatWatch> watch)
+internal sealed class Observations(Action<string>? dropped, Func<ObservedLease, ILeaseWatch> watch)
 {
     /// <summary>The number of sightings buffered per observer.</summary>
-    public const int Kept = 4;
+    public const int BufferSize = 4;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, ObservedSeat> _seats = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ObservedLease> _leases = new(StringComparer.Ordinal);
 
     /// <summary>Counts dropped sightings in the telemetry of the given kind of store.</summary>
-    public Observations(string store, Func<ObservedSeat, ISeatWatch> watch)
+    public Observations(string store, Func<ObservedLease, ILeaseWatch> watch)
         : this(election => ElectionTelemetry.SightingDropped(election, store), watch)
     {
     }
 
     /// <summary>The watches of the leases that are currently observed.</summary>
-    public IReadOnlyList<ISeatWatch> Watches
+    public IReadOnlyList<ILeaseWatch> Watches
     {
         get
         {
             lock (_gate)
-                return [.. _seats.Values.Select(s => s.Watch!)];
+                return [.. _leases.Values.Select(s => s.Watch!)];
         }
     }
 
@@ -40,13 +40,13 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
     /// </summary>
     public void Close(Exception reason)
     {
-        ObservedSeat[] seats;
+        ObservedLease[] leases;
         lock (_gate)
-            seats = [.. _seats.Values];
-        foreach (var seat in seats)
+            leases = [.. _leases.Values];
+        foreach (var lease in leases)
         {
-            End(seat, reason);
-            seat.Watch!.End();
+            Complete(lease, reason);
+            lease.Watch!.Stop();
         }
     }
 
@@ -54,68 +54,68 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedSeat, I
     /// Publishes the latest state of a lease to its observers. The state is read and published under the same lock as
     /// joining, so an observer neither receives states out of order nor misses one.
     /// </summary>
-    internal void Tell(ObservedSeat seat)
+    internal void Publish(ObservedLease lease)
     {
         lock (_gate)
         {
-            if (seat.Watch!.Newest is { } newest)
-                seat.TellAll(newest);
+            if (lease.Watch!.Newest is { } newest)
+                lease.NotifyObservers(newest);
         }
     }
 
     /// <summary>
     /// Completes the observers of a watch that has ended, with its error if any. They must then observe again.
     /// </summary>
-    internal void End(ObservedSeat seat, Exception? reason)
+    internal void Complete(ObservedLease lease, Exception? reason)
     {
         lock (_gate)
         {
-            Forget(seat);
-            seat.EndAll(reason);
+            Forget(lease);
+            lease.CompleteObservers(reason);
         }
     }
 
-    internal ObservedSeat Join(string election, Observation observer)
+    internal ObservedLease Join(string election, Observation observer)
     {
-        ISeatWatch? begun = null;
-        ObservedSeat? seat;
+        ILeaseWatch? created = null;
+        ObservedLease? lease;
         lock (_gate)
         {
-            if (!_seats.TryGetValue(election, out seat))
+            if (!_leases.TryGetValue(election, out lease))
             {
-                seat = new ObservedSeat(this, election);
-                seat.Watch = begun = watch(seat);
-                _seats[election] = seat;
+                lease = new ObservedLease(this, election);
+                lease.Watch = created = watch(lease);
+                _leases[election] = lease;
             }
 
-            seat.Add(observer);
-            if (seat.Watch!.Newest is { } newest)
-                observer.Tell(newest);
+            lease.Add(observer);
+            if (lease.Watch!.Newest is { } newest)
+                observer.Enqueue(newest);
         }
 
-        begun?.Begin();
-        return seat;
+        created?.Start();
+        return lease;
     }
 
-    internal void Leave(ObservedSeat seat, Observation observer)
+    internal void Leave(ObservedLease lease, Observation observer)
     {
         lock (_gate)
         {
-            seat.Remove(observer);
-            if (seat.IsObserved)
+            lease.Remove(observer);
+            if (lease.IsObserved)
                 return;
-            Forget(seat);
+            Forget(lease);
         }
 
-        seat.Watch!.End();
+        lease.Watch!.Stop();
     }
 
     /// <summary>Reports that a slow observer missed a sighting.</summary>
-    internal void Dropped(string election) => dropped?.Invoke(election);
+    internal void ReportDropped(string election) => dropped?.Invoke(election);
 
-    private void Forget(ObservedSeat seat)
+    private void Forget(ObservedLease lease)
     {
-        if (_seats.GetValueOrDefault(seat.Election) == seat)
-            _seats.Remove(seat.Election);
+        if (_leases.GetValueOrDefault(lease.Election) == lease)
+            _leases.Remove(lease.Election);
     }
 }

@@ -7,31 +7,31 @@ namespace AspireElection;
 /// Converts timestamps between a store's clock and its caller's. Two clocks differ in origin and frequency, and their
 /// offset changes if only one of them runs while the machine is suspended.
 /// </summary>
-internal readonly struct StoreTime(IElectionStore store, TimeProvider own)
+internal readonly struct StoreTime(IElectionStore store, TimeProvider callerClock)
 {
-    private readonly TimeProvider _store = StoreCapabilities.Of(store).Clock ?? own;
+    private readonly TimeProvider _store = StoreCapabilities.Of(store).Clock ?? callerClock;
 
     /// <summary>Reads both clocks, in an order that makes conversions err toward earlier timestamps.</summary>
-    public Moment Now => new(own.GetTimestamp(), _store.GetTimestamp());
+    public Moment Now => new(callerClock.GetTimestamp(), _store.GetTimestamp());
 
-    private bool IsSame => ReferenceEquals(_store, own);
+    private bool IsSameClock => ReferenceEquals(_store, callerClock);
 
     public Sighting FromStore(Sighting sighting) =>
-        IsSame || sighting.Leader is null ? sighting : sighting with { EndsAt = ToOwn(sighting.EndsAt, Now) };
+        IsSameClock || sighting.Leader is null ? sighting : sighting with { EndsAt = ToCallerTimestamp(sighting.EndsAt, Now) };
 
-    public Sighting ToStore(Sighting sighting) => IsSame || sighting.Leader is null
+    public Sighting ToStore(Sighting sighting) => IsSameClock || sighting.Leader is null
         ? sighting
-        : sighting with { EndsAt = _store.After(own.GetElapsedTime(own.GetTimestamp(), sighting.EndsAt)) };
+        : sighting with { EndsAt = _store.After(callerClock.GetElapsedTime(callerClock.GetTimestamp(), sighting.EndsAt)) };
 
     /// <summary>
     /// Converts the start of a trust window. If the offset changed since <paramref name="requested"/>, the earlier
     /// result counts, so that a suspend between the request and the response cannot extend the window.
     /// </summary>
-    public Grant FromStore(Grant grant, Moment requested) => IsSame
+    public Grant FromStore(Grant grant, Moment requested) => IsSameClock
         ? grant
-        : grant with { AnchoredAt = Math.Min(ToOwn(grant.AnchoredAt, requested), ToOwn(grant.AnchoredAt, Now)) };
+        : grant with { AnchoredAt = Math.Min(ToCallerTimestamp(grant.AnchoredAt, requested), ToCallerTimestamp(grant.AnchoredAt, Now)) };
 
-    private long ToOwn(long timestamp, Moment at) => at.Own + _store.GetElapsedTime(at.Store, timestamp).ToTicksOf(own);
+    private long ToCallerTimestamp(long timestamp, Moment at) => at.Caller + _store.GetElapsedTime(at.Store, timestamp).ToTicksOf(callerClock);
 
-    public readonly record struct Moment(long Own, long Store);
+    public readonly record struct Moment(long Caller, long Store);
 }

@@ -27,13 +27,13 @@ internal static partial class WindowsRename
 
     internal static bool TryRename(string source, string destination, int informationClass, int flags)
     {
-        using var file = CreateFile(Extended(source), DeleteAccess, SharedFile.Unrestricted, 0, FileMode.Open, 0, 0);
+        using var file = CreateFile(ToExtendedPath(source), DeleteAccess, SharedFile.Unrestricted, 0, FileMode.Open, 0, 0);
         if (file.IsInvalid)
             return false;
 
         // FILE_RENAME_INFO is { DWORD Flags; HANDLE RootDirectory; DWORD FileNameLength; WCHAR FileName[]; }, and the
         // name is null-terminated.
-        var name = MemoryMarshal.AsBytes(Extended(destination).AsSpan());
+        var name = MemoryMarshal.AsBytes(ToExtendedPath(destination).AsSpan());
         var lengthOffset = 2 * nint.Size;
         var nameOffset = lengthOffset + sizeof(int);
         var information = new byte[nameOffset + name.Length + sizeof(int)];
@@ -44,7 +44,7 @@ internal static partial class WindowsRename
     }
 
     /// <summary>Adds the extended-length prefix, without which Win32 limits a path to 260 characters.</summary>
-    private static string Extended(string path) => path.StartsWith(@"\\", StringComparison.Ordinal) ? path : @"\\?\" + path;
+    private static string ToExtendedPath(string path) => path.StartsWith(@"\\", StringComparison.Ordinal) ? path : @"\\?\" + path;
 
     [LibraryImport("kernel32.dll", EntryPoint = "CreateFileW", StringMarshalling = StringMarshalling.Utf16)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]

@@ -28,17 +28,17 @@ internal static partial class ElectionLog
     [LoggerMessage(6, LogLevel.Warning,
         "Election '{Election}': the {Store} store is unavailable: {Trouble}",
         EventName = "StoreIsAway")]
-    public static partial void StoreIsAway(ILogger logger, string store, string election, string trouble);
+    public static partial void StoreUnavailable(ILogger logger, string store, string election, string trouble);
 
     [LoggerMessage(7, LogLevel.Warning,
         "Election '{Election}': the {Store} store has been unavailable for {Seconds:0} s: {Trouble}",
         EventName = "StoreIsStillAway")]
-    public static partial void StoreIsStillAway(ILogger logger, string store, string election, double seconds, string trouble);
+    public static partial void StoreStillUnavailable(ILogger logger, string store, string election, double seconds, string trouble);
 
     [LoggerMessage(8, LogLevel.Information,
         "Election '{Election}': the {Store} store is available again after {Seconds:0.0} s",
         EventName = "StoreIsBack")]
-    public static partial void StoreIsBack(ILogger logger, string store, string election, double seconds);
+    public static partial void StoreRecovered(ILogger logger, string store, string election, double seconds);
 
     [LoggerMessage(9, LogLevel.Warning,
         "Election '{Election}': work of term {Term} is still running after the drain limit of {Seconds:0.0} s: {Work}. "
@@ -76,7 +76,7 @@ internal static partial class ElectionLog
     [LoggerMessage(18, LogLevel.Error,
         "Election '{Election}': the campaign failed unexpectedly and restarts after one lease duration",
         EventName = "CampaignBroke")]
-    public static partial void CampaignBroke(ILogger logger, string election, Exception exception);
+    public static partial void CampaignFailed(ILogger logger, string election, Exception exception);
 
     [LoggerMessage(19, LogLevel.Error,
         "Election '{Election}': calls to the {Store} store did not complete within {Seconds:0.0} s of being canceled; "
@@ -86,14 +86,14 @@ internal static partial class ElectionLog
     [LoggerMessage(20, LogLevel.Information,
         "Election '{Election}': {Node} is campaigning on the {Store} store. Guarantee: {Promise}",
         EventName = "Stands")]
-    public static partial void Stands(ILogger logger, string node, string election, string store, string promise);
+    public static partial void CampaignStarted(ILogger logger, string node, string election, string store, string promise);
 
     [LoggerMessage(21, LogLevel.Warning,
         "Election '{Election}': the {Store} store lost the lease of term {Term} while it was still valid for "
         + "{Left:0} ms, so there may have been two leaders. Check whether the store was flushed, restored or replaced, "
         + "or the leader's session was terminated",
         EventName = "StoreBrokeItsWord")]
-    public static partial void StoreBrokeItsWord(ILogger logger, string store, string election, long term, double left);
+    public static partial void StoreLostLease(ILogger logger, string store, string election, long term, double left);
 
     [LoggerMessage(22, LogLevel.Warning,
         "Election '{Election}': the start of term {Term} could not be recorded and will be missing from the history")]
@@ -106,7 +106,7 @@ internal static partial class ElectionLog
         "Election '{Election}': the process of leader {Node} has exited; "
         + "released the lease of term {Term} without waiting for it to expire",
         EventName = "ReplacesDead")]
-    public static partial void ReplacesDead(ILogger logger, string node, string election, long term);
+    public static partial void FailoverOnProcessExit(ILogger logger, string node, string election, long term);
 
     [LoggerMessage(25, LogLevel.Warning,
         "Election '{Election}': the connection to the {Store} store that holds term {Term} has closed; "
@@ -117,13 +117,13 @@ internal static partial class ElectionLog
         "Election '{Election}': the connection of leader {Node} has closed; "
         + "releasing the lease of term {Term} without waiting for it to expire",
         EventName = "ReplacesDisconnected")]
-    public static partial void ReplacesDisconnected(ILogger logger, string node, string election, long term);
+    public static partial void FailoverOnDisconnect(ILogger logger, string node, string election, long term);
 
     [LoggerMessage(27, LogLevel.Warning,
         "Election '{Election}': failover on disconnect is unavailable, "
         + "so a disconnected leader is replaced only after its lease expires: {Trouble}",
         EventName = "CannotReplace")]
-    public static partial void CannotReplace(ILogger logger, string election, string trouble);
+    public static partial void FailoverOnDisconnectUnavailable(ILogger logger, string election, string trouble);
 
     [LoggerMessage(28, LogLevel.Warning,
         "Election '{Election}': the previous leader {Before} {Ending}; {Node} acquired a new lease with term {Term}. "

@@ -18,7 +18,7 @@ public sealed class ElectionTelemetry
 
     private static readonly Meter Meter = new(Name);
     private static readonly ActivitySource Source = new(Name);
-    private static readonly HashSet<ElectionTelemetry> Live = [];
+    private static readonly HashSet<ElectionTelemetry> Instances = [];
 
     private static readonly Counter<long> Transitions = Meter.CreateCounter<long>(
         "election.transitions", "{transition}", "Number of times this node gained or lost leadership, by reason");
@@ -55,29 +55,29 @@ public sealed class ElectionTelemetry
 
     private readonly Candidate _candidate;
     private readonly string _store;
-    private readonly bool _tellsElections;
+    private readonly bool _tagsElectionName;
     private readonly bool _isMuted;
-    private long _termBefore;
-    private TimeSpan _led;
-    private TimeSpan _toldLed;
+    private long _previousTerm;
+    private TimeSpan _timeAsLeader;
+    private TimeSpan _reportedTimeAsLeader;
 
     static ElectionTelemetry()
     {
-        Meter.CreateObservableGauge("election.is_leader", () => Observe(t => t.Seen.IsLeader ? 1L : 0L, leads => leads.Sum()), null, "1 if this node is the leader, otherwise 0");
+        Meter.CreateObservableGauge("election.is_leader", () => Observe(t => t.Snapshot.IsLeader ? 1L : 0L, leads => leads.Sum()), null, "1 if this node is the leader, otherwise 0");
         // Only leaders report the term, so that its sum over all nodes is still the current term.
-        Meter.CreateObservableGauge("election.term", () => Observe(t => t.Seen.Term, terms => terms.Max(), t => t._candidate.IsLeader), null, "Current term, reported only by the leader");
+        Meter.CreateObservableGauge("election.term", () => Observe(t => t.Snapshot.Term, terms => terms.Max(), t => t._candidate.IsLeader), null, "Current term, reported only by the leader");
         Meter.CreateObservableCounter(
-            "election.led", () => Observe(t => t.Led, led => led.Sum()), "s", "Total time this node has been the leader. Its rate, summed over all nodes, is 1 while there is a leader");
+            "election.led", () => Observe(t => t.SecondsAsLeader, led => led.Sum()), "s", "Total time this node has been the leader. Its rate, summed over all nodes, is 1 while there is a leader");
         Meter.CreateObservableGauge(
-            "election.lease.remaining", () => Observe(t => t.Seen.LeaseRemaining.TotalSeconds, left => left.Min()), "s", "Time until the leader's lease expires");
-        Meter.CreateObservableGauge("election.members", () => Observe(t => (long)t.Seen.Members.Count, members => members.Sum()), "{member}", "Number of members in the election");
+            "election.lease.remaining", () => Observe(t => t.Snapshot.LeaseRemaining.TotalSeconds, left => left.Min()), "s", "Time until the leader's lease expires");
+        Meter.CreateObservableGauge("election.members", () => Observe(t => (long)t.Snapshot.Members.Count, members => members.Sum()), "{member}", "Number of members in the election");
     }
 
-    internal ElectionTelemetry(Candidate candidate, string store, bool tellsElections, bool isMuted)
+    internal ElectionTelemetry(Candidate candidate, string store, bool tagsElectionName, bool isMuted)
     {
         _candidate = candidate;
         _store = store;
-        _tellsElections = tellsElections;
+        _tagsElectionName = tagsElectionName;
         _isMuted = isMuted;
     }
 
@@ -85,21 +85,21 @@ public sealed class ElectionTelemetry
     {
         if (_isMuted)
             return;
-        lock (Live)
-            Live.Add(this);
+        lock (Instances)
+            Instances.Add(this);
     }
 
     internal void Unregister()
     {
-        lock (Live)
-            Live.Remove(this);
+        lock (Instances)
+            Instances.Remove(this);
     }
 
     /// <summary>
     /// Keeps store calls out of any trace while the node waits in the queue, which can take days. The failover that a
     /// campaign belongs to is only known when the campaign ends (see <see cref="BecameLeader"/>).
     /// </summary>
-    internal Activity? Wait()
+    internal Activity? StartUntracedWait()
     {
         Activity.Current = null;
         return _isMuted || !Source.HasListeners() ? null : new Activity("wait").SetIdFormat(ActivityIdFormat.W3C).Start();
@@ -107,8 +107,8 @@ public sealed class ElectionTelemetry
 
     internal Activity? StartRenewal(long term) => Start("renew", term);
 
-    internal Activity? StartHandOver(long term, LossReason reason) =>
-        Start("hand-over", term, Failover(term))?.SetTag("reason", Text(reason));
+    internal Activity? StartHandover(long term, LossReason reason) =>
+        Start("hand-over", term, GetFailoverContext(term))?.SetTag("reason", Text(reason));
 
     /// <summary>Starts a child span of the current activity, or returns null if there is no current activity.</summary>
     internal static Activity? StartStep(string name) => Activity.Current is null ? null : Source.StartActivity(name);
@@ -118,55 +118,55 @@ public sealed class ElectionTelemetry
     /// </summary>
     internal Activity? StartJob(string job, long term)
     {
-        var before = Interlocked.Exchange(ref _termBefore, 0);
-        return Start($"job {job}", term, before > 0 ? Failover(before) : default)?.SetTag("election.job", job);
+        var previousTerm = Interlocked.Exchange(ref _previousTerm, 0);
+        return Start($"job {job}", term, previousTerm > 0 ? GetFailoverContext(previousTerm) : default)?.SetTag("election.job", job);
     }
 
     internal void CampaignEnded(TimeSpan duration, Exception? error)
     {
-        Record(CampaignDuration, duration, With(error));
+        Record(CampaignDuration, duration, CreateTags(error));
         if (error is null)
             return;
         using var span = Start("campaign");
         Fail(span, error);
     }
 
-    internal void RenewalEnded(TimeSpan duration, Exception? error) => Record(RenewalDuration, duration, With(error));
+    internal void RenewalEnded(TimeSpan duration, Exception? error) => Record(RenewalDuration, duration, CreateTags(error));
 
-    internal void BecameLeader(Leadership held, Succession seen)
+    internal void BecameLeader(Leadership leadership, Succession succession)
     {
-        Count(Transitions, With("reason", "elected"));
-        if (seen.Leaderless is { } gap)
-            Record(LeaderlessDuration, gap, Tags(_tellsElections));
-        var before = seen.Previous?.Term ?? 0;
-        Volatile.Write(ref _termBefore, before);
+        Count(Transitions, CreateTags("reason", "elected"));
+        if (succession.Leaderless is { } gap)
+            Record(LeaderlessDuration, gap, Tags(_tagsElectionName));
+        var previousTerm = succession.Previous?.Term ?? 0;
+        Volatile.Write(ref _previousTerm, previousTerm);
         // The span starts when the lease became free, because the campaign itself may have waited for days.
-        var took = seen.Leaderless > seen.Granted ? seen.Leaderless.Value : seen.Granted;
-        using var span = Start("campaign", held.Token, before > 0 ? Failover(before) : default, held.Since - took);
+        var duration = succession.Leaderless > succession.GrantDuration ? succession.Leaderless.Value : succession.GrantDuration;
+        using var span = Start("campaign", leadership.Token, previousTerm > 0 ? GetFailoverContext(previousTerm) : default, leadership.Since - duration);
     }
 
     internal void LostLeadership(TimeSpan duration, LossReason reason)
     {
         lock (this)
-            _led += duration;
-        Count(Transitions, With("reason", Text(reason)));
-        Record(LeadershipDuration, duration, With("reason", Text(reason)));
+            _timeAsLeader += duration;
+        Count(Transitions, CreateTags("reason", Text(reason)));
+        Record(LeadershipDuration, duration, CreateTags("reason", Text(reason)));
     }
 
-    internal void JobBegins(string job) => CountRunning(job, 1);
+    internal void JobStarted(string job) => CountRunning(job, 1);
 
     internal void JobEnded(string job, string outcome, TimeSpan duration)
     {
         CountRunning(job, -1);
-        var tags = With("outcome", outcome);
+        var tags = CreateTags("outcome", outcome);
         tags.Add("election.job", job);
         Count(JobRuns, tags);
         Record(JobDuration, duration, tags);
     }
 
-    internal void ChangeDropped() => Count(FanOutDropped, Tags(_tellsElections));
+    internal void ChangeDropped() => Count(FanOutDropped, Tags(_tagsElectionName));
 
-    internal void ClockJumped() => Count(ClockJumps, Tags(_tellsElections));
+    internal void ClockJumped() => Count(ClockJumps, Tags(_tagsElectionName));
 
     /// <summary>Counts an announcement that was dropped because a listener was too slow.</summary>
     internal static void AnnouncementDropped(string election) => FanOutDropped.Add(1, new KeyValuePair<string, object?>("election.name", election));
@@ -194,15 +194,15 @@ public sealed class ElectionTelemetry
         tags.Add("election.node.id", term.Candidate.NodeId);
         tags.Add("election.sink", sink);
         // A term does not identify its store, so the tag comes from its candidate and is omitted once that has stopped.
-        if (StoreOf(term) is { } store)
+        if (FindStoreKind(term) is { } store)
             tags.Add("election.store", store);
         StaleWrites.Add(1, tags);
     }
 
-    private static string? StoreOf(Term term)
+    private static string? FindStoreKind(Term term)
     {
-        lock (Live)
-            return Live.FirstOrDefault(t => t._candidate.Id == term.Candidate && t._candidate.Election == term.Election)?._store;
+        lock (Instances)
+            return Instances.FirstOrDefault(t => t._candidate.Id == term.Candidate && t._candidate.Election == term.Election)?._store;
     }
 
     /// <summary>Returns the lowercase name of a loss reason, as used in logs and telemetry attributes.</summary>
@@ -222,20 +222,20 @@ public sealed class ElectionTelemetry
         activity?.SetTag("error.type", exception.GetType().FullName);
     }
 
-    private ElectionSnapshot Seen => _candidate.Snapshot();
+    private ElectionSnapshot Snapshot => _candidate.Snapshot();
 
     /// <summary>
     /// Gets the total time this node has been the leader. The value never decreases, because a metrics backend would
     /// treat that as a process restart.
     /// </summary>
-    private double Led
+    private double SecondsAsLeader
     {
         get
         {
             lock (this)
             {
-                var led = _led + (_candidate.Leadership?.Age ?? TimeSpan.Zero);
-                return (_toldLed = led > _toldLed ? led : _toldLed).TotalSeconds;
+                var led = _timeAsLeader + (_candidate.Leadership?.Age ?? TimeSpan.Zero);
+                return (_reportedTimeAsLeader = led > _reportedTimeAsLeader ? led : _reportedTimeAsLeader).TotalSeconds;
             }
         }
     }
@@ -244,7 +244,7 @@ public sealed class ElectionTelemetry
     /// Returns the trace context shared by all spans that end a term and start the next one. The trace ID is derived
     /// from the term, so every process computes the same ID without coordination.
     /// </summary>
-    private ActivityContext Failover(long term)
+    private ActivityContext GetFailoverContext(long term)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{_store}/{_candidate.Election}/{term}"));
         return new(ActivityTraceId.CreateFromBytes(hash.AsSpan(0, 16)), default, ActivityTraceFlags.Recorded, isRemote: true);
@@ -255,16 +255,16 @@ public sealed class ElectionTelemetry
     /// store.
     /// </summary>
     private static IEnumerable<Measurement<T>> Observe<T>(
-        Func<ElectionTelemetry, T> value, Func<IEnumerable<T>, T> together, Func<ElectionTelemetry, bool>? which = null)
+        Func<ElectionTelemetry, T> value, Func<IEnumerable<T>, T> aggregate, Func<ElectionTelemetry, bool>? filter = null)
         where T : struct
     {
         ElectionTelemetry[] live;
-        lock (Live)
-            live = [.. Live.Where(t => which?.Invoke(t) != false)];
-        foreach (var one in live.Where(t => t._tellsElections))
+        lock (Instances)
+            live = [.. Instances.Where(t => filter?.Invoke(t) != false)];
+        foreach (var one in live.Where(t => t._tagsElectionName))
             yield return new Measurement<T>(value(one), one.Tags(true));
-        foreach (var many in live.Where(t => !t._tellsElections).GroupBy(t => (t._store, t._candidate.Id.NodeId)))
-            yield return new Measurement<T>(together(many.Select(value)), many.First().Tags(false));
+        foreach (var many in live.Where(t => !t._tagsElectionName).GroupBy(t => (t._store, t._candidate.Id.NodeId)))
+            yield return new Measurement<T>(aggregate(many.Select(value)), many.First().Tags(false));
     }
 
     /// <summary>
@@ -288,10 +288,10 @@ public sealed class ElectionTelemetry
         return term is null ? activity : activity?.SetTag("election.term", term);
     }
 
-    private void CountRunning(string job, int more)
+    private void CountRunning(string job, int delta)
     {
         if (!_isMuted)
-            JobsRunning.Add(more, With("election.job", job));
+            JobsRunning.Add(delta, CreateTags("election.job", job));
     }
 
     private void Count(Counter<long> counter, in TagList tags)
@@ -306,22 +306,22 @@ public sealed class ElectionTelemetry
             histogram.Record(duration.TotalSeconds, tags);
     }
 
-    private TagList Tags(bool tellsElection)
+    private TagList Tags(bool includeElectionName)
     {
         TagList tags = default;
-        if (tellsElection)
+        if (includeElectionName)
             tags.Add("election.name", _candidate.Election);
         tags.Add("election.store", _store);
         tags.Add("election.node.id", _candidate.Id.NodeId);
         return tags;
     }
 
-    private TagList With(string key, string value)
+    private TagList CreateTags(string key, string value)
     {
-        var tags = Tags(_tellsElections);
+        var tags = Tags(_tagsElectionName);
         tags.Add(key, value);
         return tags;
     }
 
-    private TagList With(Exception? error) => error is null ? Tags(_tellsElections) : With("error.type", error.GetType().FullName!);
+    private TagList CreateTags(Exception? error) => error is null ? Tags(_tagsElectionName) : CreateTags("error.type", error.GetType().FullName!);
 }

@@ -22,9 +22,9 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
 {
     private readonly InProcessStore _store = new(BootClock.Instance);
     private readonly Lock _gate = new();
-    private TaskCompletionSource _named = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _leaderChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Candidate? _leader;
-    private Term? _lost;
+    private Term? _revokedTerm;
 
     /// <inheritdoc/>
     public override string Promise => "the test chooses the leader";
@@ -42,16 +42,16 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
-        if (Volatile.Read(ref _leader) is { } before && before != node)
-            await LoseAsync(before, cancellationToken);
-        TaskCompletionSource named;
+        if (Volatile.Read(ref _leader) is { } previousLeader && previousLeader != node)
+            await LoseAsync(previousLeader, cancellationToken);
+        TaskCompletionSource leaderChanged;
         lock (_gate)
         {
             _leader = node;
-            (named, _named) = (_named, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            (leaderChanged, _leaderChanged) = (_leaderChanged, new(TaskCreationOptions.RunContinuationsAsynchronously));
         }
 
-        named.SetResult();
+        leaderChanged.SetResult();
         await node.UntilLeadingAsync(cancellationToken);
     }
 
@@ -68,15 +68,15 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         ArgumentNullException.ThrowIfNull(node);
         lock (_gate)
             _leader = _leader == node ? null : _leader;
-        if (node.Leadership is not { } held)
+        if (node.Leadership is not { } leadership)
             return;
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var fires = held.Lost.Register(lost.SetResult);
-        Volatile.Write(ref _lost, held.Term);
+        await using var registration = leadership.Lost.Register(lost.SetResult);
+        Volatile.Write(ref _revokedTerm, leadership.Term);
         // Trigger an immediate renewal, which reports the lease as lost.
         node.Context.Node.Doubt();
         await lost.Task.WaitAsync(cancellationToken);
-        await _store.ReleaseAsync(held.Term, cancellationToken);
+        await _store.ReleaseAsync(leadership.Term, cancellationToken);
     }
 
     /// <summary>Runs a job immediately, regardless of its schedule, and waits for the run to finish.</summary>
@@ -98,8 +98,8 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
             throw new InvalidOperationException($"Node {node.Id.NodeId} has no job '{job}'.");
         var ended = new TaskCompletionSource<JobState>(TaskCreationOptions.RunContinuationsAsynchronously);
         // Ignore a scheduled run that is already in progress.
-        var before = run.Begun;
-        run.Left += End;
+        var earlierRuns = run.StartedRuns;
+        run.RunRecorded += OnRunFinished;
         try
         {
             // A new leader cannot run jobs until it has loaded their stored state.
@@ -114,12 +114,12 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         }
         finally
         {
-            run.Left -= End;
+            run.RunRecorded -= OnRunFinished;
         }
 
-        void End(int number, JobState state)
+        void OnRunFinished(int number, JobState state)
         {
-            if (number > before)
+            if (number > earlierRuns)
                 ended.TrySetResult(state);
         }
     }
@@ -131,15 +131,15 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         ArgumentNullException.ThrowIfNull(candidacy);
         while (true)
         {
-            Task named;
+            Task leaderChanged;
             lock (_gate)
             {
                 if (candidacy.IsForMigrations || _leader?.Id == candidacy.Id)
                     break;
-                named = _named.Task;
+                leaderChanged = _leaderChanged.Task;
             }
 
-            await named.WaitAsync(cancellationToken);
+            await leaderChanged.WaitAsync(cancellationToken);
         }
 
         return await _store.AcquireAsync(candidacy, cancellationToken);
@@ -147,7 +147,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
 
     /// <inheritdoc/>
     public override ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
-        term == Volatile.Read(ref _lost) ? ValueTask.FromResult(RenewAnswer.Lost) : base.RenewAsync(term, leaseDuration, cancellationToken);
+        term == Volatile.Read(ref _revokedTerm) ? ValueTask.FromResult(RenewAnswer.Lost) : base.RenewAsync(term, leaseDuration, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask DisposeAsync() => _store.DisposeAsync();

@@ -4,23 +4,23 @@ namespace AspireElection.Timing;
 internal static class BoundedWait
 {
     /// <summary>
-    /// Waits for at most <paramref name="bound"/>. A later failure of the operation is observed, so that an outage is
+    /// Waits for at most <paramref name="timeout"/>. A later failure of the operation is observed, so that an outage is
     /// not reported again through <see cref="TaskScheduler.UnobservedTaskException"/>.
     /// </summary>
     /// <exception cref="TimeoutException">The operation did not complete in time.</exception>
-    public static Task<T> Within<T>(this ValueTask<T> asked, TimeSpan bound, TimeProvider clock, CancellationToken cancellationToken = default)
+    public static Task<T> WithTimeout<T>(this ValueTask<T> operation, TimeSpan timeout, TimeProvider clock, CancellationToken cancellationToken = default)
     {
-        var task = asked.AsTask();
-        Look(task);
-        return task.WaitAsync(bound, clock, cancellationToken);
+        var task = operation.AsTask();
+        ObserveFailure(task);
+        return task.WaitAsync(timeout, clock, cancellationToken);
     }
 
-    /// <inheritdoc cref="Within{T}"/>
-    public static Task Within(this ValueTask asked, TimeSpan bound, TimeProvider clock, CancellationToken cancellationToken = default)
+    /// <inheritdoc cref="WithTimeout{T}"/>
+    public static Task WithTimeout(this ValueTask operation, TimeSpan timeout, TimeProvider clock, CancellationToken cancellationToken = default)
     {
-        var task = asked.AsTask();
-        Look(task);
-        return task.WaitAsync(bound, clock, cancellationToken);
+        var task = operation.AsTask();
+        ObserveFailure(task);
+        return task.WaitAsync(timeout, clock, cancellationToken);
     }
 
     /// <summary>Waits for the duration or for cancellation, without throwing.</summary>
@@ -41,7 +41,7 @@ internal static class BoundedWait
         return task.IsCompleted;
     }
 
-    private static void Look(Task task)
+    private static void ObserveFailure(Task task)
     {
         if (!task.IsCompleted)
         {

@@ -5,15 +5,15 @@ namespace AspireElection.Timing;
 /// election loop or the deadline thread they would delay the deadlines of all elections.
 /// </summary>
 /// <remarks>
-/// One thread is enough until a callback blocks. More are then started, up to <see cref="Most"/>, so that later
+/// One thread is enough until a callback blocks. More are then started, up to <see cref="MaxThreads"/>, so that later
 /// cancellations still arrive, including the loss that follows a resignation and those of other elections.
 /// </remarks>
 internal sealed class CancellationThreads
 {
     /// <summary>How many callbacks may block at the same time before further cancellations are queued.</summary>
-    public const int Most = 16;
+    public const int MaxThreads = 16;
 
-    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
     private readonly object _gate = new();
     private readonly Queue<CancellationTokenSource> _queue = new();
@@ -25,7 +25,7 @@ internal sealed class CancellationThreads
         lock (_gate)
         {
             _queue.Enqueue(source);
-            if (_idle >= _queue.Count || _threads == Most)
+            if (_idle >= _queue.Count || _threads == MaxThreads)
             {
                 Monitor.Pulse(_gate);
                 return;
@@ -66,9 +66,9 @@ internal sealed class CancellationThreads
             while (_queue.Count == 0)
             {
                 _idle++;
-                var called = Monitor.Wait(_gate, _threads > 1 ? Linger : Timeout.InfiniteTimeSpan);
+                var wasSignaled = Monitor.Wait(_gate, _threads > 1 ? IdleTimeout : Timeout.InfiniteTimeSpan);
                 _idle--;
-                if (!called && _queue.Count == 0 && _threads > 1)
+                if (!wasSignaled && _queue.Count == 0 && _threads > 1)
                 {
                     _threads--;
                     return null;

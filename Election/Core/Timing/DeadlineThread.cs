@@ -9,18 +9,18 @@ internal sealed class DeadlineThread
     private readonly TimeProvider _clock;
     private readonly object _gate = new();
     private readonly PriorityQueue<IDeadline, long> _watched = new();
-    private TimeSpan _slice = TimeSpan.FromSeconds(1);
+    private TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
     private bool _started;
 
     public DeadlineThread(TimeProvider clock) => _clock = clock;
 
-    public void Watch(IDeadline deadline, TimeSpan slice)
+    public void Watch(IDeadline deadline, TimeSpan checkInterval)
     {
         lock (_gate)
         {
-            _watched.Enqueue(deadline, deadline.EndDueAt);
-            if (slice < _slice)
-                _slice = slice;
+            _watched.Enqueue(deadline, deadline.ExpiresAt);
+            if (checkInterval < _checkInterval)
+                _checkInterval = checkInterval;
             if (!_started)
             {
                 _started = true;
@@ -37,7 +37,7 @@ internal sealed class DeadlineThread
         {
             try
             {
-                NextDue().EndOnTime();
+                NextDue().Expire();
             }
             catch (Exception)
             {
@@ -60,7 +60,7 @@ internal sealed class DeadlineThread
                     continue;
                 }
 
-                var deadline = next.EndDueAt;
+                var deadline = next.ExpiresAt;
                 if (deadline == long.MinValue)
                 {
                     _watched.Dequeue();
@@ -71,7 +71,7 @@ internal sealed class DeadlineThread
                 }
                 else if (_clock.Until(deadline) is var left && left > TimeSpan.Zero)
                 {
-                    Monitor.Wait(_gate, left < _slice ? left + TimeSpan.FromMilliseconds(1) : _slice);
+                    Monitor.Wait(_gate, left < _checkInterval ? left + TimeSpan.FromMilliseconds(1) : _checkInterval);
                 }
                 else
                 {

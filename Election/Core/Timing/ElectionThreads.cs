@@ -9,13 +9,13 @@ namespace AspireElection.Timing;
 internal abstract class ElectionThreads
 {
     /// <summary>The implementation that uses real threads.</summary>
-    public static ElectionThreads OfProcess { get; } = new ProcessThreads(BootClock.Instance);
+    public static ElectionThreads Default { get; } = new ProcessThreads(BootClock.Instance);
 
     /// <summary>
-    /// Calls <see cref="IDeadline.EndOnTime"/> when the clock reaches <see cref="IDeadline.EndDueAt"/>, which may move
+    /// Calls <see cref="IDeadline.Expire"/> when the clock reaches <see cref="IDeadline.ExpiresAt"/>, which may move
     /// in the meantime.
     /// </summary>
-    public abstract void WatchDeadline(IDeadline deadline, TimeSpan slice);
+    public abstract void WatchDeadline(IDeadline deadline, TimeSpan checkInterval);
 
     /// <summary>
     /// Cancels on a thread where the application's callbacks can block without delaying the election.
@@ -23,17 +23,17 @@ internal abstract class ElectionThreads
     public abstract void Cancel(CancellationTokenSource source);
 
     /// <summary>A loop awaits this first, so that it does not run on the thread that started it.</summary>
-    public abstract ConfiguredTaskAwaitable OffTheCallerAsync();
+    public abstract ConfiguredTaskAwaitable YieldAsync();
 
     /// <summary>
     /// Wraps a task of another loop before it is awaited with a timeout. Such a wait resumes on the thread pool, so the
     /// simulation intercepts it to keep seeds reproducible. For the same reason, the election does not use a channel's
     /// <c>ReadAllAsync</c>.
     /// </summary>
-    public virtual Task<T> Follow<T>(Task<T> task) => task;
+    public virtual Task<T> Track<T>(Task<T> task) => task;
 
-    /// <inheritdoc cref="Follow{T}"/>
-    public virtual Task Follow(Task task) => task;
+    /// <inheritdoc cref="Track{T}"/>
+    public virtual Task Track(Task task) => task;
 
     /// <summary>Starts application code on the thread pool.</summary>
     public abstract Task Start(Func<Task> work);
@@ -42,24 +42,24 @@ internal abstract class ElectionThreads
     /// Runs application code on a dedicated thread up to its first await. Code that blocks could otherwise starve the
     /// thread pool, which renewals need.
     /// </summary>
-    public virtual Task StartApart(Func<Task> work) => Start(work);
+    public virtual Task StartLongRunning(Func<Task> work) => Start(work);
 
     private sealed class ProcessThreads(TimeProvider clock) : ElectionThreads
     {
         private readonly DeadlineThread _deadlines = new(clock);
         private readonly CancellationThreads _cancellations = new();
 
-        public override void WatchDeadline(IDeadline deadline, TimeSpan slice) => _deadlines.Watch(deadline, slice);
+        public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) => _deadlines.Watch(deadline, checkInterval);
 
         public override void Cancel(CancellationTokenSource source) => _cancellations.Cancel(source);
 
-        public override ConfiguredTaskAwaitable OffTheCallerAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        public override ConfiguredTaskAwaitable YieldAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
         public override Task Start(Func<Task> work) => Start(work, TaskCreationOptions.DenyChildAttach);
 
-        public override Task StartApart(Func<Task> work) => Start(work, TaskCreationOptions.DenyChildAttach | TaskCreationOptions.LongRunning);
+        public override Task StartLongRunning(Func<Task> work) => Start(work, TaskCreationOptions.DenyChildAttach | TaskCreationOptions.LongRunning);
 
-        private static Task Start(Func<Task> work, TaskCreationOptions how) =>
-            Task.Factory.StartNew(work, CancellationToken.None, how, TaskScheduler.Default).Unwrap();
+        private static Task Start(Func<Task> work, TaskCreationOptions options) =>
+            Task.Factory.StartNew(work, CancellationToken.None, options, TaskScheduler.Default).Unwrap();
     }
 }

@@ -6,8 +6,8 @@ internal interface IDeadline
     /// <summary>
     /// The timestamp of the deadline, which may be extended, or <see cref="long.MinValue"/> once it has ended.
     /// </summary>
-    long EndDueAt { get; }
+    long ExpiresAt { get; }
 
     /// <summary>Called when the deadline has passed.</summary>
-    void EndOnTime();
+    void Expire();
 }

@@ -6,16 +6,16 @@ namespace AspireElection.Timing;
 /// </summary>
 internal sealed class ServerTime(TimeProvider clock)
 {
-    private static readonly TimeSpan Lasts = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private DateTimeOffset? _second;
-    private long _heardAt;
-    private long _askAt = long.MinValue;
+    private long _receivedAt;
+    private long _refreshAt = long.MinValue;
 
     /// <summary>Whether the estimate is missing or stale, for a store whose regular responses carry no date.</summary>
-    public bool IsDue => clock.GetTimestamp() >= Volatile.Read(ref _askAt);
+    public bool IsDue => clock.GetTimestamp() >= Volatile.Read(ref _refreshAt);
 
     public DateTimeOffset Now
     {
@@ -26,7 +26,7 @@ internal sealed class ServerTime(TimeProvider clock)
             {
                 if (_second is not { } second)
                     return own;
-                var earliest = second + clock.GetElapsedTime(_heardAt);
+                var earliest = second + clock.GetElapsedTime(_receivedAt);
                 var latest = earliest + TimeSpan.FromSeconds(1);
                 return own < earliest ? earliest : own > latest ? latest : own;
             }
@@ -36,12 +36,12 @@ internal sealed class ServerTime(TimeProvider clock)
     public long Microseconds => (Now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
     /// <summary>Records the date of a response, or null if it had none.</summary>
-    public void Hear(DateTimeOffset? date)
+    public void Record(DateTimeOffset? date)
     {
-        Volatile.Write(ref _askAt, clock.After(date is null ? Pause : Lasts));
+        Volatile.Write(ref _refreshAt, clock.After(date is null ? RetryInterval : RefreshInterval));
         if (date is not { } second)
             return;
         lock (_gate)
-            (_second, _heardAt) = (second, clock.GetTimestamp());
+            (_second, _receivedAt) = (second, clock.GetTimestamp());
     }
 }

@@ -8,11 +8,11 @@ namespace AspireElection.Timing;
 /// <param name="callback">Must neither block nor throw.</param>
 internal sealed class ThreadTimer(TimeProvider clock, Action callback) : ITimer
 {
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromDays(1);
 
     private readonly object _gate = new();
     private long _dueAt = long.MaxValue;
-    private bool _hasBegun;
+    private bool _isStarted;
 
     /// <inheritdoc/>
     /// <remarks>The timer fires once; the period is ignored.</remarks>
@@ -21,9 +21,9 @@ internal sealed class ThreadTimer(TimeProvider clock, Action callback) : ITimer
         lock (_gate)
         {
             _dueAt = dueTime == Timeout.InfiniteTimeSpan ? long.MaxValue : clock.After(dueTime);
-            if (!_hasBegun)
+            if (!_isStarted)
                 new Thread(Run) { IsBackground = true, Name = "election waits" }.UnsafeStart();
-            _hasBegun = true;
+            _isStarted = true;
             Monitor.Pulse(_gate);
         }
 
@@ -47,7 +47,7 @@ internal sealed class ThreadTimer(TimeProvider clock, Action callback) : ITimer
             lock (_gate)
             {
                 while (clock.Until(_dueAt) is var left && left > TimeSpan.Zero)
-                    Monitor.Wait(_gate, left < LongestSleep ? left.ForTimer() : LongestSleep);
+                    Monitor.Wait(_gate, left < MaxSleep ? left.ForTimer() : MaxSleep);
                 _dueAt = long.MaxValue;
             }
 

@@ -13,110 +13,110 @@ namespace AspireElection.Timing;
 /// </remarks>
 internal sealed class Ticker
 {
-    private static readonly ConditionalWeakTable<TimeProvider, Ticker> OfClocks = [];
+    private static readonly ConditionalWeakTable<TimeProvider, Ticker> Instances = [];
 
     /// <summary>From this many waits on, they may end early in order to be batched.</summary>
-    private const int Many = 100;
+    private const int BatchThreshold = 100;
 
     /// <summary>Thousands of concurrent requests would survive a garbage collection and double its cost.</summary>
-    private const int MostTogether = 128;
+    private const int MaxBatchSize = 128;
 
     private readonly TimeProvider _clock;
-    private readonly SleeperHeap _line = new();
+    private readonly WaitHeap _waits = new();
     private ITimer? _timer;
-    private TimeSpan _slice = TimeSpan.FromSeconds(1);
-    private long _looksAt = long.MaxValue;
+    private TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
+    private long _nextTickAt = long.MaxValue;
 
     private Ticker(TimeProvider clock)
     {
         _clock = clock;
-        Clocks = new ClockWatch(clock);
+        ClockJumps = new ClockJumpDetector(clock);
     }
 
     /// <summary>Guards all waits of the clock.</summary>
     public Lock Gate { get; } = new();
 
     /// <summary>Detects jumps of the wall clock. It is checked on every tick.</summary>
-    public ClockWatch Clocks { get; }
+    public ClockJumpDetector ClockJumps { get; }
 
     /// <summary>Returns the clock's ticker.</summary>
-    public static Ticker Of(TimeProvider clock) => OfClocks.GetValue(clock, static c => new Ticker(c));
+    public static Ticker Of(TimeProvider clock) => Instances.GetValue(clock, static c => new Ticker(c));
 
     /// <summary>Returns the clock's ticker, which from now on reads the clock at least at this interval.</summary>
-    public static Ticker Of(TimeProvider clock, TimeSpan slice)
+    public static Ticker Of(TimeProvider clock, TimeSpan checkInterval)
     {
         var ticker = Of(clock);
         lock (ticker.Gate)
         {
-            if (slice < ticker._slice)
-                ticker._slice = slice;
+            if (checkInterval < ticker._checkInterval)
+                ticker._checkInterval = checkInterval;
         }
 
         return ticker;
     }
 
     /// <summary>Whether the clock has reached the timestamp.</summary>
-    public bool HasCome(long timestamp) => _clock.GetTimestamp() >= timestamp;
+    public bool HasPassed(long timestamp) => _clock.GetTimestamp() >= timestamp;
 
     /// <summary>Adds a wait. The caller holds <see cref="Gate"/>.</summary>
-    public void Begin(Wake sleeper, long due)
+    public void Add(WakeSignal signal, long due)
     {
-        sleeper.Due = due;
+        signal.Due = due;
         // A short wait, such as a retry delay, keeps at least three quarters of its length.
-        sleeper.Earliest = due - Math.Min(sleeper.Slack, (due - _clock.GetTimestamp()) / 4);
-        _line.Add(sleeper);
-        if (due < _looksAt)
-            LookAtFirst();
+        signal.Earliest = due - Math.Min(signal.Slack, (due - _clock.GetTimestamp()) / 4);
+        _waits.Add(signal);
+        if (due < _nextTickAt)
+            ScheduleTick();
     }
 
     /// <summary>Removes a wait. The caller holds <see cref="Gate"/>.</summary>
-    public void Leave(Wake sleeper) => _line.Remove(sleeper);
+    public void Remove(WakeSignal signal) => _waits.Remove(signal);
 
-    private void Look()
+    private void Tick()
     {
-        List<Wake>? over = null;
+        List<WakeSignal>? due = null;
         lock (Gate)
         {
-            _looksAt = long.MaxValue;
-            var (now, areMany) = (_clock.GetTimestamp(), _line.Count >= Many);
+            _nextTickAt = long.MaxValue;
+            var (now, canBatch) = (_clock.GetTimestamp(), _waits.Count >= BatchThreshold);
             // A wait ends early only together with one that is due. Otherwise each periodic tick would shorten all
             // periods.
-            while (_line.First is { } first && now >= (areMany && over?.Count < MostTogether ? first.Earliest : first.Due))
+            while (_waits.First is { } first && now >= (canBatch && due?.Count < MaxBatchSize ? first.Earliest : first.Due))
             {
-                _line.Remove(first);
-                (over ??= []).Add(first);
+                _waits.Remove(first);
+                (due ??= []).Add(first);
             }
 
-            if (_line.First is not null)
-                LookAtFirst();
+            if (_waits.First is not null)
+                ScheduleTick();
         }
 
-        if (over is null && !Clocks.HaveParted)
+        if (due is null && !ClockJumps.HasJumped)
             return;
         if (_timer is ThreadTimer)
-            ThreadPool.UnsafeQueueUserWorkItem(Tell, over, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(Complete, due, preferLocal: false);
         else
-            Tell(over);
+            Complete(due);
     }
 
-    private void Tell(List<Wake>? over)
+    private void Complete(List<WakeSignal>? due)
     {
-        foreach (var sleeper in over ?? [])
-            sleeper.End(false);
-        Clocks.Look();
+        foreach (var signal in due ?? [])
+            signal.Complete(false);
+        ClockJumps.Check();
     }
 
-    private void LookAtFirst()
+    private void ScheduleTick()
     {
-        var left = _clock.Until(_line.First!.Due);
-        var sleep = (left < _slice ? left : _slice).ForTimer();
-        _looksAt = _clock.After(sleep);
+        var left = _clock.Until(_waits.First!.Due);
+        var sleep = (left < _checkInterval ? left : _checkInterval).ForTimer();
+        _nextTickAt = _clock.After(sleep);
         _timer ??= _clock == BootClock.Instance
-            ? new ThreadTimer(_clock, Look)
-            : _clock.CreateTimer(static ticker => ((Ticker)ticker!).Look(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            ? new ThreadTimer(_clock, Tick)
+            : _clock.CreateTimer(static ticker => ((Ticker)ticker!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _timer.Change(sleep, Timeout.InfiniteTimeSpan);
         // A fake clock may have been advanced in the meantime, and its timers would not notice that.
-        if (HasCome(_line.First.Due))
+        if (HasPassed(_waits.First.Due))
             _timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 }

@@ -9,7 +9,7 @@ internal sealed class EtcdChannel : EtcdConnection
     private readonly GrpcChannel _channel;
 
     public EtcdChannel(EtcdOptions options, int member, EtcdCertificates certificates)
-        : this(member, Client(options.Endpoints[member], certificates))
+        : this(member, CreateHttpClient(options.Endpoints[member], certificates))
     {
     }
 
@@ -23,13 +23,13 @@ internal sealed class EtcdChannel : EtcdConnection
         : base(member, channel.CreateCallInvoker()) => (_http, _channel) = (http, channel);
 
     /// <summary>Reads the member's time from the Date header of a plain HTTP response.</summary>
-    public override async Task<DateTimeOffset?> TimeAsync(TimeSpan bound, TimeProvider clock)
+    public override async Task<DateTimeOffset?> GetTimeAsync(TimeSpan timeout, TimeProvider clock)
     {
-        using var limit = new CancellationTokenSource(bound, clock);
+        using var timeoutSource = new CancellationTokenSource(timeout, clock);
         try
         {
-            using var answer = await _http.GetAsync(new Uri("/version", UriKind.Relative), limit.Token);
-            return answer.Headers.Date;
+            using var response = await _http.GetAsync(new Uri("/version", UriKind.Relative), timeoutSource.Token);
+            return response.Headers.Date;
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException or ObjectDisposedException)
         {
@@ -44,7 +44,7 @@ internal sealed class EtcdChannel : EtcdConnection
         _http.Dispose();
     }
 
-    private static HttpClient Client(Uri member, EtcdCertificates certificates)
+    private static HttpClient CreateHttpClient(Uri member, EtcdCertificates certificates)
     {
         var handler = new SocketsHttpHandler
         {
@@ -55,7 +55,7 @@ internal sealed class EtcdChannel : EtcdConnection
             // The election creates its own spans. Propagation would turn each keep-alive of a waiting candidate into a
             // trace.
             ActivityHeadersPropagator = null,
-            ConnectTimeout = RequestBound.Longest,
+            ConnectTimeout = RequestTimeout.Max,
         };
         if (member.Scheme == Uri.UriSchemeHttps)
             handler.ConnectCallback = (context, token) => EtcdTls.ConnectAsync(context, certificates, token);

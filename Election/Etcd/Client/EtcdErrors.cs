@@ -137,7 +137,7 @@ internal sealed class EtcdErrors(EtcdOptions options, EtcdCertificates certifica
         OneLine(failure.GetBaseException() is var root && root is RpcException rpc ? rpc.Status.Detail : root.Message);
 
     private static string OneLine(string message) =>
-        ForeignText.Line(message.ReplaceLineEndings(" ").TrimEnd('.', ' '), MaxQuoteLength);
+        UntrustedText.Line(message.ReplaceLineEndings(" ").TrimEnd('.', ' '), MaxQuoteLength);
 
     /// <summary>
     /// A proxy can echo a request. etcd's own messages are constants, in which masking would reveal a password that

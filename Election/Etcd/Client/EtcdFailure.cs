@@ -15,7 +15,7 @@ internal static class EtcdFailure
         exception is RpcException { Status.DebugException: null, StatusCode: not StatusCode.Cancelled };
 
     /// <summary>Whether another member may succeed, because this one is down, a learner or without a leader.</summary>
-    public static bool IsOfMember(Exception exception) => exception is not RpcException
+    public static bool IsMemberSpecific(Exception exception) => exception is not RpcException
     {
         StatusCode: StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.AlreadyExists or
             StatusCode.OutOfRange or StatusCode.PermissionDenied or StatusCode.Unauthenticated or

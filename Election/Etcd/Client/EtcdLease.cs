@@ -7,29 +7,29 @@ namespace AspireElection.Stores.Etcd;
 /// <summary>Operations on etcd leases, whose TTL is in whole seconds.</summary>
 internal static class EtcdLease
 {
-    public static long SecondsOf(TimeSpan lease) => (long)Math.Ceiling(lease.TotalSeconds);
+    public static long ToSeconds(TimeSpan leaseDuration) => (long)Math.Ceiling(leaseDuration.TotalSeconds);
 
     /// <summary>
     /// Creates a lease for the duration, rounded up to seconds. Throws if the server grants a longer one.
     /// </summary>
-    public static async ValueTask<(long Id, long SentAt)> GrantAsync(this EtcdCalls calls, TimeSpan duration, CancellationToken cancellationToken)
+    public static async ValueTask<(long Id, long SentAt)> GrantAsync(this EtcdClient client, TimeSpan duration, CancellationToken cancellationToken)
     {
-        var wanted = new LeaseGrantRequest { TTL = SecondsOf(duration) };
-        var answer = await calls.AskAsync((connection, head) => connection.Leases.LeaseGrantAsync(wanted, head).ResponseAsync, RequestBound.Of(duration), cancellationToken);
-        var granted = answer.Content;
-        if (granted.TTL <= wanted.TTL)
-            return (granted.ID, answer.SentAt);
-        await calls.RevokeAsync(granted.ID);
-        throw calls.LeaseTooShort(granted.TTL, duration);
+        var request = new LeaseGrantRequest { TTL = ToSeconds(duration) };
+        var response = await client.SendAsync((connection, callOptions) => connection.Leases.LeaseGrantAsync(request, callOptions).ResponseAsync, RequestTimeout.ForLease(duration), cancellationToken);
+        var granted = response.Content;
+        if (granted.TTL <= request.TTL)
+            return (granted.ID, response.SentAt);
+        await client.RevokeAsync(granted.ID);
+        throw client.CreateLeaseTooShortError(granted.TTL, duration);
     }
 
     /// <summary>
     /// Renews a lease. Returns the timestamp at which the request was sent, or null if the lease no longer exists.
     /// </summary>
-    public static async ValueTask<long?> KeepAliveAsync(this EtcdCalls calls, long lease, TimeSpan bound, CancellationToken cancellationToken)
+    public static async ValueTask<long?> KeepAliveAsync(this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var kept = await calls.AskAsync(KeepAlive(lease, calls.Clock), bound, cancellationToken);
-        return kept.Content.TTL > 0 ? kept.SentAt : null;
+        var keepAlive = await client.SendAsync(KeepAlive(leaseId, client.Clock), timeout, cancellationToken);
+        return keepAlive.Content.TTL > 0 ? keepAlive.SentAt : null;
     }
 
     /// <summary>
@@ -42,18 +42,18 @@ internal static class EtcdLease
     /// The response, and the timestamp from which the lease is valid for its full duration. The timestamp is null if
     /// the lease no longer exists, or if <c>isHeld</c> rejects the transaction's result.
     /// </returns>
-    public static async ValueTask<(Answer<TxnResponse> Done, long? KeptAt)> DoAndKeepAsync(
-        this EtcdCalls calls, Txn step, long lease, TimeSpan bound, CancellationToken cancellationToken, Func<Answer<TxnResponse>, bool>? isHeld = null)
+    public static async ValueTask<(EtcdResponse<TxnResponse> Response, long? RenewedAt)> ExecuteAndKeepAliveAsync(
+        this EtcdClient client, Txn transaction, long leaseId, TimeSpan timeout, CancellationToken cancellationToken, Func<EtcdResponse<TxnResponse>, bool>? isHeld = null)
     {
-        var keeping = calls.TryKeepAliveAsync(lease, bound, cancellationToken);
-        var done = await calls.DoAsync(step, cancellationToken, bound);
+        var keepAliveTask = client.TryKeepAliveAsync(leaseId, timeout, cancellationToken);
+        var executed = await client.ExecuteAsync(transaction, cancellationToken, timeout);
         // A leader whose key is gone must step down now, not one round trip later.
-        if (isHeld?.Invoke(done) == false)
-            return (done, null);
-        if (await keeping is { } beside && WasKeptBeside(beside, done))
-            return (done, Math.Min(beside.SentAt, done.SentAt));
-        var after = await calls.AskAsync(KeepAlive(lease, calls.Clock), bound, cancellationToken, only: done.Connection);
-        return (done, after.Content.TTL > 0 ? done.SentAt : null);
+        if (isHeld?.Invoke(executed) == false)
+            return (executed, null);
+        if (await keepAliveTask is { } concurrent && IsConcurrentKeepAliveValid(concurrent, executed))
+            return (executed, Math.Min(concurrent.SentAt, executed.SentAt));
+        var after = await client.SendAsync(KeepAlive(leaseId, client.Clock), timeout, cancellationToken, pinnedConnection: executed.Connection);
+        return (executed, after.Content.TTL > 0 ? executed.SentAt : null);
     }
 
     /// <summary>
@@ -67,29 +67,29 @@ internal static class EtcdLease
     /// leader resets every lease to its full TTL. Therefore, only a keep-alive from an earlier Raft term proves
     /// nothing.
     /// </remarks>
-    public static bool WasKeptBeside(Answer<LeaseKeepAliveResponse> kept, Answer<TxnResponse> done) =>
-        kept.Content is { TTL: > 0, Header: { } then } && done.Content.Header is { RaftTerm: > 0 } now && then.RaftTerm >= now.RaftTerm &&
+    public static bool IsConcurrentKeepAliveValid(EtcdResponse<LeaseKeepAliveResponse> keepAlive, EtcdResponse<TxnResponse> executed) =>
+        keepAlive.Content is { TTL: > 0, Header: { } keepAliveHeader } && executed.Content.Header is { RaftTerm: > 0 } transactionHeader && keepAliveHeader.RaftTerm >= transactionHeader.RaftTerm &&
         // One connection may go through a load balancer to several members.
-        kept.Connection == done.Connection && then.MemberId == now.MemberId;
+        keepAlive.Connection == executed.Connection && keepAliveHeader.MemberId == transactionHeader.MemberId;
 
     /// <summary>Returns whether the lease still exists.</summary>
-    public static async ValueTask<bool> LivesAsync(this EtcdCalls calls, long lease, TimeSpan bound, CancellationToken cancellationToken)
+    public static async ValueTask<bool> LeaseExistsAsync(this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var asked = new LeaseTimeToLiveRequest { ID = lease };
-        var answer = await calls.AskAsync((connection, head) => connection.Leases.LeaseTimeToLiveAsync(asked, head).ResponseAsync, bound, cancellationToken);
+        var request = new LeaseTimeToLiveRequest { ID = leaseId };
+        var response = await client.SendAsync((connection, callOptions) => connection.Leases.LeaseTimeToLiveAsync(request, callOptions).ResponseAsync, timeout, cancellationToken);
         // The TTL is 0 during the last second, and -1 once the lease is gone.
-        return answer.Content.TTL >= 0;
+        return response.Content.TTL >= 0;
     }
 
     /// <summary>
     /// Revokes a lease and deletes its keys. If the server is unavailable, the lease expires instead.
     /// </summary>
-    public static async ValueTask RevokeAsync(this EtcdCalls calls, long lease)
+    public static async ValueTask RevokeAsync(this EtcdClient client, long leaseId)
     {
         try
         {
-            var revoked = new LeaseRevokeRequest { ID = lease };
-            await calls.AskAsync((connection, head) => connection.Leases.LeaseRevokeAsync(revoked, head).ResponseAsync, RequestBound.Leaving, CancellationToken.None);
+            var request = new LeaseRevokeRequest { ID = leaseId };
+            await client.SendAsync((connection, callOptions) => connection.Leases.LeaseRevokeAsync(request, callOptions).ResponseAsync, RequestTimeout.Cleanup, CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {
@@ -101,11 +101,11 @@ internal static class EtcdLease
     /// Sends a keep-alive, and returns null if it fails. The concurrent transaction either reports the same error or
     /// succeeds without it.
     /// </summary>
-    private static async Task<Answer<LeaseKeepAliveResponse>?> TryKeepAliveAsync(this EtcdCalls calls, long lease, TimeSpan bound, CancellationToken cancellationToken)
+    private static async Task<EtcdResponse<LeaseKeepAliveResponse>?> TryKeepAliveAsync(this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            return await calls.AskAsync(KeepAlive(lease, calls.Clock), bound, cancellationToken);
+            return await client.SendAsync(KeepAlive(leaseId, client.Clock), timeout, cancellationToken);
         }
         catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
         {
@@ -114,13 +114,13 @@ internal static class EtcdLease
     }
 
     /// <summary>Sends one keep-alive on a new stream. The response has no TTL if the lease no longer exists.</summary>
-    private static Func<EtcdConnection, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(long lease, TimeProvider clock) => async (connection, head) =>
+    private static Func<EtcdConnection, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(long leaseId, TimeProvider clock) => async (connection, callOptions) =>
     {
-        var stream = connection.Leases.LeaseKeepAlive(head);
+        var stream = connection.Leases.LeaseKeepAlive(callOptions);
         try
         {
-            await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, head.CancellationToken);
-            if (!await stream.ResponseStream.MoveNext(head.CancellationToken))
+            await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = leaseId }, callOptions.CancellationToken);
+            if (!await stream.ResponseStream.MoveNext(callOptions.CancellationToken))
                 throw new RpcException(new Status(StatusCode.Unavailable, "the keep-alive ended without a response"));
         }
         catch
@@ -141,7 +141,7 @@ internal static class EtcdLease
     private static async Task CloseAsync(AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, TimeProvider clock)
     {
         using (stream)
-            await DrainAsync().CompletesWithinAsync(RequestBound.Longest, clock);
+            await DrainAsync().CompletesWithinAsync(RequestTimeout.Max, clock);
 
         async Task DrainAsync()
         {

@@ -19,7 +19,7 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
     private Login? _login;
 
     /// <summary>Sends a request, and repeats it after a new login if its credentials may be outdated.</summary>
-    public async Task<T> AskAsync<T>(
+    public async Task<T> SendAsync<T>(
         EtcdConnection connection,
         Func<EtcdConnection, CallOptions, Task<T>> request,
         CancellationToken cancellationToken)

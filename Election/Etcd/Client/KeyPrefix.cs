@@ -11,54 +11,54 @@ internal sealed class KeyPrefix(string text)
     private readonly ByteString _prefix = ByteString.CopyFromUtf8(text);
 
     /// <summary>Returns the request with the prefix added to every key and range end.</summary>
-    public TxnRequest Before(TxnRequest step)
+    public TxnRequest AddTo(TxnRequest transaction)
     {
         if (_prefix.IsEmpty)
-            return step;
+            return transaction;
         // The caller may send the same request again, so it must not be modified.
-        step = step.Clone();
-        Put(step);
-        return step;
+        transaction = transaction.Clone();
+        AddInPlace(transaction);
+        return transaction;
     }
 
-    /// <inheritdoc cref="Before(TxnRequest)"/>
-    public WatchCreateRequest Before(WatchCreateRequest watch) =>
-        _prefix.IsEmpty ? watch : new WatchCreateRequest(watch) { Key = Long(watch.Key), RangeEnd = LongEnd(watch.RangeEnd) };
+    /// <inheritdoc cref="AddTo(TxnRequest)"/>
+    public WatchCreateRequest AddTo(WatchCreateRequest watch) =>
+        _prefix.IsEmpty ? watch : new WatchCreateRequest(watch) { Key = Prefixed(watch.Key), RangeEnd = PrefixedRangeEnd(watch.RangeEnd) };
 
     /// <summary>Strips the prefix from the keys of a response.</summary>
-    public void Cut(TxnResponse answer)
+    public void StripFrom(TxnResponse response)
     {
-        foreach (var key in answer.Responses.Where(r => r.ResponseRange is not null).SelectMany(r => r.ResponseRange.Kvs))
-            key.Key = Short(key.Key);
+        foreach (var key in response.Responses.Where(r => r.ResponseRange is not null).SelectMany(r => r.ResponseRange.Kvs))
+            key.Key = Unprefixed(key.Key);
     }
 
-    /// <inheritdoc cref="Cut(TxnResponse)"/>
-    public void Cut(WatchResponse told)
+    /// <inheritdoc cref="StripFrom(TxnResponse)"/>
+    public void StripFrom(WatchResponse response)
     {
-        foreach (var change in told.Events)
-            change.Kv.Key = Short(change.Kv.Key);
+        foreach (var change in response.Events)
+            change.Kv.Key = Unprefixed(change.Kv.Key);
     }
 
-    private void Put(TxnRequest step)
+    private void AddInPlace(TxnRequest transaction)
     {
-        foreach (var compare in step.Compare)
-            (compare.Key, compare.RangeEnd) = (Long(compare.Key), LongEnd(compare.RangeEnd));
-        foreach (var operation in step.Success.Concat(step.Failure))
+        foreach (var compare in transaction.Compare)
+            (compare.Key, compare.RangeEnd) = (Prefixed(compare.Key), PrefixedRangeEnd(compare.RangeEnd));
+        foreach (var operation in transaction.Success.Concat(transaction.Failure))
         {
             if (operation.RequestRange is { } range)
-                (range.Key, range.RangeEnd) = (Long(range.Key), LongEnd(range.RangeEnd));
+                (range.Key, range.RangeEnd) = (Prefixed(range.Key), PrefixedRangeEnd(range.RangeEnd));
             else if (operation.RequestPut is { } put)
-                put.Key = Long(put.Key);
+                put.Key = Prefixed(put.Key);
             else if (operation.RequestDeleteRange is { } delete)
-                delete.Key = Long(delete.Key);
+                delete.Key = Prefixed(delete.Key);
             else
-                Put(operation.RequestTxn);
+                AddInPlace(operation.RequestTxn);
         }
     }
 
-    private ByteString Long(ByteString key) => ByteString.CopyFrom([.. _prefix.Span, .. key.Span]);
+    private ByteString Prefixed(ByteString key) => ByteString.CopyFrom([.. _prefix.Span, .. key.Span]);
 
-    private ByteString LongEnd(ByteString end) => end.IsEmpty ? end : Long(end);
+    private ByteString PrefixedRangeEnd(ByteString end) => end.IsEmpty ? end : Prefixed(end);
 
-    private ByteString Short(ByteString key) => _prefix.IsEmpty ? key : ByteString.CopyFrom(key.Span[_prefix.Length..]);
+    private ByteString Unprefixed(ByteString key) => _prefix.IsEmpty ? key : ByteString.CopyFrom(key.Span[_prefix.Length..]);
 }

@@ -15,7 +15,7 @@ internal readonly record struct KeyValue(string Key, string Value, long Created,
     {
         try
         {
-            return value is { Length: > 0 } && JsonNode.Parse(value) is JsonObject written ? read(written) : null;
+            return value is { Length: > 0 } && JsonNode.Parse(value) is JsonObject json ? read(json) : null;
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException or FormatException or OverflowException or ArgumentException)
         {
@@ -27,15 +27,15 @@ internal readonly record struct KeyValue(string Key, string Value, long Created,
 internal static class KeyValues
 {
     /// <summary>Returns a numeric property, or 0 if it is missing.</summary>
-    public static long Number(this JsonObject written, string name) => (long?)written[name] ?? 0;
+    public static long Number(this JsonObject json, string name) => (long?)json[name] ?? 0;
 
     /// <exception cref="FormatException">The property is missing.</exception>
-    public static string Text(this JsonObject written, string name) => (string?)written[name] ?? throw new FormatException(name);
+    public static string Text(this JsonObject json, string name) => (string?)json[name] ?? throw new FormatException(name);
 
     /// <summary>Returns the keys that the transaction's operation at the given index read.</summary>
-    public static List<KeyValue> KeysOf(this Answer<TxnResponse> answer, int operation) =>
-        answer.Content.Responses[operation].ResponseRange is { } range ? [.. range.Kvs.Select(KeyValue.Of)] : [];
+    public static List<KeyValue> KeysOf(this EtcdResponse<TxnResponse> response, int operation) =>
+        response.Content.Responses[operation].ResponseRange is { } range ? [.. range.Kvs.Select(KeyValue.Of)] : [];
 
     /// <summary>Returns the first key that the operation at the given index read, or the default value.</summary>
-    public static KeyValue KeyOf(this Answer<TxnResponse> answer, int operation) => answer.KeysOf(operation).FirstOrDefault();
+    public static KeyValue KeyOf(this EtcdResponse<TxnResponse> response, int operation) => response.KeysOf(operation).FirstOrDefault();
 }

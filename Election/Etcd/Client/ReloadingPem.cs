@@ -46,7 +46,7 @@ internal sealed class ReloadingPem<T>
                 exception is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
             {
                 _lastFailure = new IOException(
-                    $"{_setting} cannot be loaded: {ForeignText.Line(exception.Message)}", exception);
+                    $"{_setting} cannot be loaded: {UntrustedText.Line(exception.Message)}", exception);
             }
 
             return _value!;

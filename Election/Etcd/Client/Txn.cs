@@ -23,7 +23,7 @@ internal sealed class Txn
     public Txn IfValue(string key, string value) => If(key, new Compare { Target = CompareTarget.Value, Value = ByteString.CopyFromUtf8(value) });
 
     /// <summary>Requires that no key with the prefix was modified after the revision.</summary>
-    public Txn IfNoneAfter(string prefix, long revision) => If(
+    public Txn IfNoneModifiedAfter(string prefix, long revision) => If(
         prefix, new Compare { Target = CompareTarget.Mod, Result = CompareResult.Less, ModRevision = revision + 1, RangeEnd = EtcdKeys.EndOf(prefix) });
 
     public Txn Then(params IEnumerable<RequestOp> operations)
@@ -44,7 +44,7 @@ internal sealed class Txn
     public static RequestOp Delete(string key) => new() { RequestDeleteRange = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8(key) } };
 
     /// <summary>Creates an operation that runs a nested transaction.</summary>
-    public static RequestOp Inner(Txn step) => new() { RequestTxn = step.Request };
+    public static RequestOp Nested(Txn transaction) => new() { RequestTxn = transaction.Request };
 
     public static RequestOp Get(string key) => new() { RequestRange = new RangeRequest { Key = ByteString.CopyFromUtf8(key) } };
 

@@ -17,9 +17,9 @@ internal static class EtcdKeys
 
     public static string Term(string election) => Terms + election;
 
-    public static string Line(string election) => election + "/";
+    public static string Queue(string election) => election + "/";
 
-    public static string Place(string election, long lease) => Line(election) + lease.ToString("x", CultureInfo.InvariantCulture);
+    public static string QueueEntry(string election, long leaseId) => Queue(election) + leaseId.ToString("x", CultureInfo.InvariantCulture);
 
     public static string Fence(string election) => Data(election) + "fence";
 

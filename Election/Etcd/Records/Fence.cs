@@ -11,31 +11,31 @@ internal readonly record struct Fence(long Token, CandidateId Holder)
     /// The term that designated this one as its successor. It is kept until this term first writes, because its
     /// handover note may still be in flight. It may not write anything else.
     /// </summary>
-    public (long Token, CandidateId Holder)? Before { get; init; }
+    public (long Token, CandidateId Holder)? Previous { get; init; }
 
     /// <summary>Parses a stored fence. Returns null if it is missing or invalid.</summary>
     public static Fence? Parse(string? text)
     {
-        if (text?.Split('\n', 2) is not [var newest, .. var older] || One(newest) is not { } own)
+        if (text?.Split('\n', 2) is not [var newest, .. var older] || ParseEntry(newest) is not { } own)
             return null;
-        return new Fence(own.Token, own.Holder) { Before = older is [var before] ? One(before) : null };
+        return new Fence(own.Token, own.Holder) { Previous = older is [var previous] ? ParseEntry(previous) : null };
     }
 
     /// <summary>
     /// Returns whether a term is fenced off by a newer token, or by an equal token of another holder.
     /// </summary>
-    public bool Refuses(Term term) => Token > term.Token || (Token == term.Token && Holder != term.Candidate);
+    public bool Rejects(Term term) => Token > term.Token || (Token == term.Token && Holder != term.Candidate);
 
     /// <summary>Returns whether a term is the direct predecessor, which may still write its handover note.</summary>
-    public bool Follows(Term term) => Before is { } before && before.Token == term.Token && before.Holder == term.Candidate;
+    public bool Follows(Term term) => Previous is { } previous && previous.Token == term.Token && previous.Holder == term.Candidate;
 
-    public override string ToString() => Before is { } before ? $"{Text(Token, Holder)}\n{Text(before.Token, before.Holder)}" : Text(Token, Holder);
+    public override string ToString() => Previous is { } previous ? $"{FormatEntry(Token, Holder)}\n{FormatEntry(previous.Token, previous.Holder)}" : FormatEntry(Token, Holder);
 
-    private static (long Token, CandidateId Holder)? One(string text) =>
+    private static (long Token, CandidateId Holder)? ParseEntry(string text) =>
         text.Split(':', 2) is [var token, var holder] && holder.Split('#', 2) is [var node, var incarnation] &&
         long.TryParse(token, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? (number, new CandidateId(node, incarnation))
             : null;
 
-    private static string Text(long token, CandidateId holder) => string.Create(CultureInfo.InvariantCulture, $"{token}:{holder}");
+    private static string FormatEntry(long token, CandidateId holder) => string.Create(CultureInfo.InvariantCulture, $"{token}:{holder}");
 }

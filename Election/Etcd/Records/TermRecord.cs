@@ -13,7 +13,7 @@ namespace AspireElection.Stores.Etcd;
 /// <param name="Created">The revision at which that key was created.</param>
 /// <param name="Lease">The ID of the etcd lease that the key is attached to.</param>
 /// <param name="Seconds">The TTL of that lease.</param>
-/// <param name="First">
+/// <param name="FirstToken">
 /// The first token in the store's current data. An older token dates from before the store lost its data.
 /// </param>
 /// <param name="Released">Whether the term was released.</param>
@@ -26,7 +26,7 @@ internal sealed record TermRecord(
     long Created,
     long Lease,
     long Seconds,
-    long First,
+    long FirstToken,
     bool Released)
 {
     /// <summary>Parses a stored term. Returns null if the text is missing or is not a term record.</summary>
@@ -54,7 +54,7 @@ internal sealed record TermRecord(
         ["created"] = Created,
         ["lease"] = Lease,
         ["seconds"] = Seconds,
-        ["first"] = First,
+        ["first"] = FirstToken,
         ["released"] = Released,
     }.ToJsonString();
 }

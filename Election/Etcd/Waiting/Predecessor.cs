@@ -7,29 +7,29 @@ namespace AspireElection.Stores.Etcd;
 /// </summary>
 internal sealed class Predecessor : IDisposable
 {
-    private readonly SeatCache _cache;
-    private readonly Place _place;
+    private readonly LeaseCache _cache;
+    private readonly QueueRecord _entry;
     private readonly WatchStream _watch;
     private volatile bool _isDeleted;
 
-    public Predecessor(EtcdCalls calls, SeatCache cache, Place place, long revision, Wake wake)
+    public Predecessor(EtcdClient client, LeaseCache cache, QueueRecord entry, long revision, WakeSignal wakeSignal)
     {
-        (_cache, _place) = (cache, place);
-        _watch = new WatchStream(calls, place.Key, revision + 1, Hear, wake.Set);
+        (_cache, _entry) = (cache, entry);
+        _watch = new WatchStream(client, entry.Key, revision + 1, OnChanged, wakeSignal.Set);
 
-        void Hear(WatchEvent told)
+        void OnChanged(WatchEvent change)
         {
-            _isDeleted |= told.IsDeleted && told.Key.Key == place.Key;
-            wake.Set();
+            _isDeleted |= change.IsDeleted && change.Key.Key == entry.Key;
+            wakeSignal.Set();
         }
     }
 
     /// <summary>
     /// Whether the key is gone. This also uses the queue head that heartbeats read, because the watch may be dead.
     /// </summary>
-    public bool IsGone => _isDeleted || _cache.HasPassed(_place);
+    public bool IsGone => _isDeleted || _cache.HasPassed(_entry);
 
-    public bool IsWatched => _watch.Trouble is null;
+    public bool IsWatched => _watch.Error is null;
 
     public void Dispose() => _watch.Dispose();
 }

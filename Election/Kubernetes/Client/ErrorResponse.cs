@@ -10,36 +10,36 @@ internal static class ErrorResponse
     private const int MinSecretLength = 8;
 
     /// <summary>Returns the message of a Kubernetes <c>Status</c>, or else the beginning of the body.</summary>
-    public static string MessageOf(HttpOperationException refusal)
+    public static string GetMessage(HttpOperationException httpError)
     {
-        var body = refusal.Response.Content?.Trim();
+        var body = httpError.Response.Content?.Trim();
         if (string.IsNullOrEmpty(body))
-            return ForeignText.Line(refusal.Response.ReasonPhrase) ?? "no message";
+            return UntrustedText.Line(httpError.Response.ReasonPhrase) ?? "no message";
         try
         {
             using var json = JsonDocument.Parse(body);
             if (json.RootElement.TryGetProperty("message", out var message) && message.GetString() is { } text)
-                return ForeignText.Line(text);
+                return UntrustedText.Line(text);
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)
         {
             // The body is not a Status.
         }
 
-        return ForeignText.Line(body.ReplaceLineEndings(" "), 200);
+        return UntrustedText.Line(body.ReplaceLineEndings(" "), 200);
     }
 
     /// <summary>Masks the request's credentials if the response echoes them, as some proxies' error pages do.</summary>
-    public static HttpOperationException WithoutCredentials(HttpOperationException refusal)
+    public static HttpOperationException WithoutCredentials(HttpOperationException httpError)
     {
-        if (refusal.Request is null || !refusal.Request.Headers.TryGetValue("Authorization", out var values) ||
+        if (httpError.Request is null || !httpError.Request.Headers.TryGetValue("Authorization", out var values) ||
             values.FirstOrDefault()?.Split(' ')[^1] is not { Length: >= MinSecretLength } secret ||
-            refusal.Response.Content?.Contains(secret, StringComparison.Ordinal) != true)
-            return refusal;
-        using var response = new HttpResponseMessage(refusal.Response.StatusCode);
-        return new HttpOperationException(refusal.Message.Replace(secret, "***", StringComparison.Ordinal))
+            httpError.Response.Content?.Contains(secret, StringComparison.Ordinal) != true)
+            return httpError;
+        using var response = new HttpResponseMessage(httpError.Response.StatusCode);
+        return new HttpOperationException(httpError.Message.Replace(secret, "***", StringComparison.Ordinal))
         {
-            Response = new(response, refusal.Response.Content.Replace(secret, "***", StringComparison.Ordinal)),
+            Response = new(response, httpError.Response.Content.Replace(secret, "***", StringComparison.Ordinal)),
         };
     }
 }

@@ -21,26 +21,26 @@ internal static class KubernetesErrors
             or UnauthorizedAccessException or AggregateException;
 
     /// <summary>Returns the address of a server without the credentials that it may contain.</summary>
-    public static string NameOf(Uri server) => $"{server.Scheme}://{server.Authority}";
+    public static string FormatAddress(Uri server) => $"{server.Scheme}://{server.Authority}";
 
-    public static StoreUnavailableException Create(Uri server, string space, Exception failure, TimeSpan timeout)
+    public static StoreUnavailableException Create(Uri server, string namespaceName, Exception failure, TimeSpan timeout)
     {
-        if (failure is HttpOperationException refusal)
-            failure = ErrorResponse.WithoutCredentials(refusal);
-        return new($"kubernetes {NameOf(server)} {Describe(server, space, failure, timeout)}", failure);
+        if (failure is HttpOperationException httpError)
+            failure = ErrorResponse.WithoutCredentials(httpError);
+        return new($"kubernetes {FormatAddress(server)} {Describe(server, namespaceName, failure, timeout)}", failure);
     }
 
     /// <summary>Describes the result of an access review.</summary>
-    public static StoreUnavailableException Denied(Uri server, string space, string[] verbs, string? reason) => new(
-        $"kubernetes {NameOf(server)} does not allow this node to {string.Join(", ", verbs)} leases " +
-        $"in namespace '{space}'{(reason is null ? "" : $" ({ForeignText.Line(reason)})")}; {GrantAdvice}");
+    public static StoreUnavailableException Denied(Uri server, string namespaceName, string[] verbs, string? reason) => new(
+        $"kubernetes {FormatAddress(server)} does not allow this node to {string.Join(", ", verbs)} leases " +
+        $"in namespace '{namespaceName}'{(reason is null ? "" : $" ({UntrustedText.Line(reason)})")}; {GrantAdvice}");
 
-    private static string Describe(Uri server, string space, Exception failure, TimeSpan timeout)
+    private static string Describe(Uri server, string namespaceName, Exception failure, TimeSpan timeout)
     {
-        var cause = ForeignText.Line(failure.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.', ' '));
+        var cause = UntrustedText.Line(failure.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.', ' '));
         return failure switch
         {
-            HttpOperationException refusal => DescribeRefusal(space, refusal),
+            HttpOperationException httpError => DescribeHttpError(namespaceName, httpError),
             TimeoutException => string.Create(
                 CultureInfo.InvariantCulture,
                 $"did not respond within {timeout.TotalMilliseconds:0} ms; " +
@@ -69,7 +69,7 @@ internal static class KubernetesErrors
     }
 
     private static bool IsClientCertificateAlert(string cause) =>
-        Has(cause, "alert") && (Has(cause, "certificate") || Has(cause, "unknown ca"));
+        Contains(cause, "alert") && (Contains(cause, "certificate") || Contains(cause, "unknown ca"));
 
     /// <summary>
     /// Describes a failed TLS handshake. .NET exposes the reason only as an enum name in the exception message.
@@ -79,37 +79,37 @@ internal static class KubernetesErrors
         var reason = (handshake as AuthenticationException)?.Message ?? "";
         if (IsClientCertificateAlert(cause))
             return $"rejected the TLS connection ({cause}); check the client certificate in the kubeconfig";
-        if (Has(reason, "NameMismatch"))
+        if (Contains(reason, "NameMismatch"))
         {
             return $"presented a TLS certificate that is not valid for the host name ({cause}); " +
                 "connect by a name in the certificate, or set tls-server-name in the kubeconfig";
         }
 
-        return Has(reason, "remote certificate")
+        return Contains(reason, "remote certificate")
             ? $"presented a TLS certificate that is not trusted ({cause}); " +
                 "check certificate-authority in the kubeconfig, and the certificate's names and expiry"
             : $"failed the TLS handshake ({cause}); check that this port serves TLS, and whether it is restarting";
     }
 
-    private static string DescribeRefusal(string space, HttpOperationException refusal)
+    private static string DescribeHttpError(string namespaceName, HttpOperationException httpError)
     {
-        var message = ErrorResponse.MessageOf(refusal);
-        var advice = refusal.Response.StatusCode switch
+        var message = ErrorResponse.GetMessage(httpError);
+        var advice = httpError.Response.StatusCode switch
         {
-            HttpStatusCode.BadRequest when Has(message, "HTTPS") => "use https:// in its address",
+            HttpStatusCode.BadRequest when Contains(message, "HTTPS") => "use https:// in its address",
             HttpStatusCode.Unauthorized =>
                 "unless it is still starting, renew or correct this node's token or client certificate",
             // The authorizer's message is 'User "name" cannot list resource ...'. Admission control also uses 403.
-            HttpStatusCode.Forbidden when Has(message, "User \"") && Has(message, " cannot ") =>
+            HttpStatusCode.Forbidden when Contains(message, "User \"") && Contains(message, " cannot ") =>
                 $"unless it is still starting, this node lacks a permission; {GrantAdvice}",
-            HttpStatusCode.Forbidden => $"check the quotas, admission rules and state of namespace '{space}'",
-            HttpStatusCode.NotFound => $"check that namespace '{space}' exists and that this is an API server",
+            HttpStatusCode.Forbidden => $"check the quotas, admission rules and state of namespace '{namespaceName}'",
+            HttpStatusCode.NotFound => $"check that namespace '{namespaceName}' exists and that this is an API server",
             HttpStatusCode.TooManyRequests => "unless it is starting or stopping, check its load",
             >= HttpStatusCode.InternalServerError => "check the API server and its etcd",
             _ => "check its address and its log",
         };
-        return $"refused a request ({(int)refusal.Response.StatusCode}: {message}); {advice}";
+        return $"refused a request ({(int)httpError.Response.StatusCode}: {message}); {advice}";
     }
 
-    private static bool Has(string text, string part) => text.Contains(part, StringComparison.Ordinal);
+    private static bool Contains(string text, string part) => text.Contains(part, StringComparison.Ordinal);
 }

@@ -13,43 +13,43 @@ namespace AspireElection.Stores.Kubernetes;
 /// not exist. A patch that includes a resource version is rejected if the Lease has changed since. A patch preserves
 /// the fields that it does not mention, including any that later Kubernetes versions add.
 /// </remarks>
-internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider clock)
+internal sealed class LeaseApi(IKubernetes client, string namespaceName, TimeProvider clock)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// Without an explicit timeout, the server ends a watch after a number of minutes that it chooses.
     /// </summary>
-    private const int WatchSeconds = 600;
+    private const int WatchTimeoutSeconds = 600;
 
     public ServerTime Time { get; } = new(clock);
 
     public TimeProvider Clock => clock;
 
     /// <summary>Returns the Lease, or null if it does not exist, and the resource version to watch from.</summary>
-    public async ValueTask<(V1Lease? Lease, string Version)> LookAsync(string name, TimeSpan bound, CancellationToken cancellationToken)
+    public async ValueTask<(V1Lease? Lease, string Version)> ReadAsync(string name, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var list = await AskAsync(
-            t => client.CoordinationV1.ListNamespacedLeaseWithHttpMessagesAsync(space, fieldSelector: Only(name), cancellationToken: t),
-            bound, repeatable: true, [], cancellationToken);
+        var list = await SendAsync(
+            t => client.CoordinationV1.ListNamespacedLeaseWithHttpMessagesAsync(namespaceName, fieldSelector: NameSelector(name), cancellationToken: t),
+            timeout, isIdempotent: true, [], cancellationToken);
         return (list!.Items.FirstOrDefault(), list.Metadata.ResourceVersion);
     }
 
     /// <summary>Creates a Lease. Returns null if one with this name already exists.</summary>
     public ValueTask<V1Lease?> CreateAsync(
-        string name, Dictionary<string, string> annotations, V1LeaseSpec spec, TimeSpan bound, CancellationToken cancellationToken, bool repeatable = true)
+        string name, Dictionary<string, string> annotations, V1LeaseSpec spec, TimeSpan timeout, CancellationToken cancellationToken, bool isIdempotent = true)
     {
         var lease = new V1Lease { Metadata = new V1ObjectMeta { Name = name, Annotations = annotations }, Spec = spec };
-        return AskAsync(
-            t => client.CoordinationV1.CreateNamespacedLeaseWithHttpMessagesAsync(lease, space, cancellationToken: t),
-            bound, repeatable, [HttpStatusCode.Conflict], cancellationToken);
+        return SendAsync(
+            t => client.CoordinationV1.CreateNamespacedLeaseWithHttpMessagesAsync(lease, namespaceName, cancellationToken: t),
+            timeout, isIdempotent, [HttpStatusCode.Conflict], cancellationToken);
     }
 
     /// <summary>Patches a Lease. Returns null if it does not exist or its resource version does not match.</summary>
     public ValueTask<V1Lease?> PatchAsync(
-        string name, V1Patch patch, TimeSpan bound, CancellationToken cancellationToken, bool repeatable = true) => AskAsync(
-            t => client.CoordinationV1.PatchNamespacedLeaseWithHttpMessagesAsync(patch, name, space, cancellationToken: t),
-            bound, repeatable, [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancellationToken);
+        string name, V1Patch patch, TimeSpan timeout, CancellationToken cancellationToken, bool isIdempotent = true) => SendAsync(
+            t => client.CoordinationV1.PatchNamespacedLeaseWithHttpMessagesAsync(patch, name, namespaceName, cancellationToken: t),
+            timeout, isIdempotent, [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancellationToken);
 
     /// <summary>Streams the changes after a version until the server ends the watch or the connection breaks.</summary>
     public async IAsyncEnumerable<(V1Lease Lease, bool IsDeleted)> WatchAsync(
@@ -57,7 +57,7 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
     {
         var ended = false;
         var events = client.CoordinationV1.WatchListNamespacedLeaseAsync(
-            space, fieldSelector: Only(name), resourceVersion: version, timeoutSeconds: WatchSeconds, onError: _ => ended = true, cancellationToken: cancellationToken);
+            namespaceName, fieldSelector: NameSelector(name), resourceVersion: version, timeoutSeconds: WatchTimeoutSeconds, onError: _ => ended = true, cancellationToken: cancellationToken);
         await foreach (var (type, lease) in events)
         {
             if (ended)
@@ -70,60 +70,60 @@ internal sealed class LeaseApi(IKubernetes client, string space, TimeProvider cl
     }
 
     /// <summary>Describes a failed request in one line.</summary>
-    public StoreUnavailableException Error(Exception exception, TimeSpan bound) =>
-        KubernetesErrors.Create(client.BaseUri, space, exception, bound);
+    public StoreUnavailableException CreateException(Exception exception, TimeSpan timeout) =>
+        KubernetesErrors.Create(client.BaseUri, namespaceName, exception, timeout);
 
-    /// <param name="ask">Sends the request.</param>
-    /// <param name="bound">The total timeout for all attempts.</param>
-    /// <param name="repeatable">Whether the request can be retried if it may already have been applied.</param>
-    /// <param name="misses">The expected error status codes, for which null is returned.</param>
+    /// <param name="request">Sends the request.</param>
+    /// <param name="timeout">The total timeout for all attempts.</param>
+    /// <param name="isIdempotent">Whether the request can be retried if it may already have been applied.</param>
+    /// <param name="nullStatusCodes">The expected error status codes, for which null is returned.</param>
     /// <param name="cancellationToken">Cancels the wait. The server may still apply the request.</param>
-    private async ValueTask<T?> AskAsync<T>(
-        Func<CancellationToken, Task<HttpOperationResponse<T>>> ask, TimeSpan bound, bool repeatable, HttpStatusCode[] misses, CancellationToken cancellationToken)
+    private async ValueTask<T?> SendAsync<T>(
+        Func<CancellationToken, Task<HttpOperationResponse<T>>> request, TimeSpan timeout, bool isIdempotent, HttpStatusCode[] nullStatusCodes, CancellationToken cancellationToken)
         where T : class
     {
-        using var limit = new CancellationTokenSource(bound, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
-        HttpOperationException? lastRefusal = null;
+        using var limit = new CancellationTokenSource(timeout, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+        HttpOperationException? lastError = null;
         try
         {
-            for (var pause = FirstPause; ; pause *= 2)
+            for (var delay = InitialRetryDelay; ; delay *= 2)
             {
                 try
                 {
-                    using var answer = await ask(either.Token);
-                    Time.Hear(answer.Response.Headers.Date);
-                    return answer.Body;
+                    using var response = await request(linked.Token);
+                    Time.Record(response.Response.Headers.Date);
+                    return response.Body;
                 }
-                catch (HttpOperationException refusal) when (misses.Contains(refusal.Response.StatusCode))
+                catch (HttpOperationException httpError) when (nullStatusCodes.Contains(httpError.Response.StatusCode))
                 {
                     return null;
                 }
-                catch (HttpOperationException refusal) when (MayRepeat(refusal.Response.StatusCode, repeatable))
+                catch (HttpOperationException httpError) when (CanRetry(httpError.Response.StatusCode, isIdempotent))
                 {
                     // If Retry-After exceeds the timeout, the call waits out the timeout, which paces its caller too.
-                    lastRefusal = refusal;
-                    var requested = RetryAfter.Of(refusal, Time.Now, limit: bound * 2);
-                    await Task.Delay(requested > pause ? requested : pause, clock, either.Token);
+                    lastError = httpError;
+                    var requested = RetryAfter.GetDelay(httpError, Time.Now, limit: timeout * 2);
+                    await Task.Delay(requested > delay ? requested : delay, clock, linked.Token);
                 }
             }
         }
-        catch (OperationCanceledException cancelled)
+        catch (OperationCanceledException canceled)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw Error((Exception?)lastRefusal ?? new TimeoutException(null, cancelled), bound);
+            throw CreateException((Exception?)lastError ?? new TimeoutException(null, canceled), timeout);
         }
         catch (Exception exception) when (KubernetesErrors.IsExpected(exception))
         {
-            throw Error(exception, bound);
+            throw CreateException(exception, timeout);
         }
     }
 
     /// <summary>
     /// A throttled request (429) was never started, but a request that failed with 5xx may have been applied.
     /// </summary>
-    private static bool MayRepeat(HttpStatusCode status, bool repeatable) =>
-        status == HttpStatusCode.TooManyRequests || (repeatable && status >= HttpStatusCode.InternalServerError);
+    private static bool CanRetry(HttpStatusCode status, bool isIdempotent) =>
+        status == HttpStatusCode.TooManyRequests || (isIdempotent && status >= HttpStatusCode.InternalServerError);
 
-    private static string Only(string name) => $"metadata.name={name}";
+    private static string NameSelector(string name) => $"metadata.name={name}";
 }

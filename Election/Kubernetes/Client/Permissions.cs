@@ -11,7 +11,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// has also loaded the namespace's roles and bindings. A permission therefore counts as missing only if the server has
 /// loaded its cluster roles and denies it in every attempt for five seconds.
 /// </remarks>
-internal sealed class Permissions(IKubernetes client, string space, TimeProvider clock)
+internal sealed class Permissions(IKubernetes client, string namespaceName, TimeProvider clock)
 {
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
@@ -33,7 +33,7 @@ internal sealed class Permissions(IKubernetes client, string space, TimeProvider
             StoreUnavailableException denial;
             if (review is { Denied.Length: > 0 })
             {
-                denial = KubernetesErrors.Denied(client.BaseUri, space, review.Denied, review.Reason);
+                denial = KubernetesErrors.Denied(client.BaseUri, namespaceName, review.Denied, review.Reason);
             }
             else
             {
@@ -45,7 +45,7 @@ internal sealed class Permissions(IKubernetes client, string space, TimeProvider
                 {
                     _isReviewed = false;
                     // A campaign that ran this long had its permissions, so earlier denials do not apply to it.
-                    if (clock.GetElapsedTime(startedAt) > RequestBound.Longest)
+                    if (clock.GetElapsedTime(startedAt) > RequestTimeout.Max)
                         throw;
                     if (review is { IsForbidden: true } && !await QueryAsync(HasLoadedRolesAsync, cancellationToken))
                         throw;
@@ -57,7 +57,7 @@ internal sealed class Permissions(IKubernetes client, string space, TimeProvider
             }
 
             if (retry == MaxRetries)
-                throw new StoreUnavailableException(denial.Message, denial.InnerException) { RightIsMissing = true };
+                throw new StoreUnavailableException(denial.Message, denial.InnerException) { IsPermissionDenied = true };
             await Task.Delay(RetryDelay, clock, cancellationToken);
         }
     }
@@ -77,12 +77,12 @@ internal sealed class Permissions(IKubernetes client, string space, TimeProvider
                 .FirstOrDefault(text => !string.IsNullOrEmpty(text));
             return new Review(denied, reason, IsForbidden: false);
         }
-        catch (HttpOperationException refusal)
+        catch (HttpOperationException httpError)
         {
             // The review is optional: the campaign's own requests report what is wrong. Repeating it would add to
             // the load of a server that is throttling or failing.
-            _isReviewed = refusal.Response?.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden);
-            return new Review([], null, IsForbidden(refusal));
+            _isReviewed = httpError.Response?.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden);
+            return new Review([], null, IsForbidden(httpError));
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed class Permissions(IKubernetes client, string space, TimeProvider
             Verb = verb,
             Group = "coordination.k8s.io",
             Resource = "leases",
-            NamespaceProperty = space,
+            NamespaceProperty = namespaceName,
         };
         var review = await client.AuthorizationV1.CreateSelfSubjectAccessReviewAsync(
             new V1SelfSubjectAccessReview { Spec = new() { ResourceAttributes = attributes } },
@@ -117,18 +117,18 @@ internal sealed class Permissions(IKubernetes client, string space, TimeProvider
 
     private async Task<T> QueryAsync<T>(Func<CancellationToken, Task<T>> query, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(RequestBound.Longest, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+        using var limit = new CancellationTokenSource(RequestTimeout.Max, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            return await query(either.Token);
+            return await query(linked.Token);
         }
         catch (Exception exception) when (
             KubernetesErrors.IsExpected(exception) || exception is OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var cause = exception is OperationCanceledException ? new TimeoutException(null, exception) : exception;
-            throw KubernetesErrors.Create(client.BaseUri, space, cause, RequestBound.Longest);
+            throw KubernetesErrors.Create(client.BaseUri, namespaceName, cause, RequestTimeout.Max);
         }
     }
 

@@ -7,9 +7,9 @@ namespace AspireElection.Stores.Kubernetes;
 internal static class RetryAfter
 {
     /// <summary>Returns the requested delay up to a limit, or zero if the header is missing or invalid.</summary>
-    public static TimeSpan Of(HttpOperationException refusal, DateTimeOffset serverTime, TimeSpan limit)
+    public static TimeSpan GetDelay(HttpOperationException httpError, DateTimeOffset serverTime, TimeSpan limit)
     {
-        if (!refusal.Response.Headers.TryGetValue("Retry-After", out var values) ||
+        if (!httpError.Response.Headers.TryGetValue("Retry-After", out var values) ||
             !RetryConditionHeaderValue.TryParse(values.FirstOrDefault(), out var header))
             return TimeSpan.Zero;
         var delay = header.Delta ?? header.Date - serverTime ?? TimeSpan.Zero;

@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Kubernetes;
 internal sealed class ServiceAccountToken(string file) : ITokenProvider
 {
     /// <summary>The path at which Kubernetes mounts the token in every pod.</summary>
-    public const string OfPod = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+    public const string PodTokenPath = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
     public async Task<AuthenticationHeaderValue> GetAuthenticationHeaderAsync(CancellationToken cancellationToken) =>
         new("Bearer", (await File.ReadAllTextAsync(file, cancellationToken)).Trim());

@@ -8,56 +8,56 @@ namespace AspireElection.Stores.Kubernetes;
 /// A heartbeat is a single request whose response lists all members. The leader skips most heartbeats: its renewals
 /// show that it is alive, and a watch reports the other members to it.
 /// </remarks>
-internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease lease, WaitingLine line)
+internal sealed class MemberList(LeaseApi api, LeaseCache cache, MembersLease lease, WaitQueue queue)
 {
     /// <summary>
     /// How many heartbeats a leader skips before it writes one. It cannot rely on its watch indefinitely, because a
     /// watch on a dead connection never ends.
     /// </summary>
-    private const int MostUnwritten = 20;
+    private const int MaxSkippedHeartbeats = 20;
 
     private readonly ConcurrentDictionary<CandidateId, DateTimeOffset> _joined = new();
     private Member? _leader;
-    private int _unwritten;
+    private int _skippedHeartbeats;
 
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
-        if (_leader == self && lease.IsWatched && _unwritten++ < MostUnwritten)
+        if (_leader == self && lease.IsWatched && _skippedHeartbeats++ < MaxSkippedHeartbeats)
         {
-            lease.HeardOf(self.Id, api.Clock.GetTimestamp());
-            return new RecalledMembers(Members(lease.Newest));
+            lease.RecordRenewal(self.Id, api.Clock.GetTimestamp());
+            return new CachedMembers(ParseMembers(lease.Latest));
         }
 
         var key = KeyOf(self.Id);
         if (!_joined.TryGetValue(self.Id, out var joined))
         {
             // Another client with the same incarnation may have joined earlier.
-            var before = await lease.LookAsync(RequestBound.Longest, cancellationToken);
-            joined = before.TryGetValue(key, out var text) && ForeignJson.Parse(text, LeaseJson.Default.Member) is { } known ? known.Joined : api.Time.Now;
+            var annotations = await lease.ReadAsync(RequestTimeout.Max, cancellationToken);
+            joined = annotations.TryGetValue(key, out var text) && UntrustedJson.Parse(text, LeaseJson.Default.Member) is { } existing ? existing.Joined : api.Time.Now;
         }
 
         var member = self with { Joined = joined, LastHeartbeat = api.Time.Now };
-        var all = await lease.WriteAsync([new(key, JsonSerializer.Serialize(member, LeaseJson.Default.Member))], RequestBound.Longest, cancellationToken);
+        var all = await lease.WriteAsync([new(key, JsonSerializer.Serialize(member, LeaseJson.Default.Member))], RequestTimeout.Max, cancellationToken);
         _joined[self.Id] = joined;
-        LeadsNoMore(self.Id);
-        if (seat.Newest?.IsHeldBy(self.Id) == true)
+        ClearLeader(self.Id);
+        if (cache.Latest?.IsHeldBy(self.Id) == true)
         {
-            (_leader, _unwritten) = (self, 0);
-            lease.Watch();
+            (_leader, _skippedHeartbeats) = (self, 0);
+            lease.StartWatch();
         }
 
-        line.EnterAgain(all);
-        return Members(all);
+        queue.RestoreMissingEntries(all);
+        return ParseMembers(all);
     }
 
     public async ValueTask<IReadOnlyList<Member>> ListAsync(CancellationToken cancellationToken) =>
-        Members(await lease.LookAsync(RequestBound.Longest, cancellationToken));
+        ParseMembers(await lease.ReadAsync(RequestTimeout.Max, cancellationToken));
 
     public async ValueTask LeaveAsync(CandidateId id, CancellationToken cancellationToken)
     {
         _joined.TryRemove(id, out _);
-        LeadsNoMore(id);
-        await lease.WriteAsync([new(KeyOf(id), null), new(PlaceOf(KeyOf(id)), null)], RequestBound.Longest, cancellationToken);
+        ClearLeader(id);
+        await lease.WriteAsync([new(KeyOf(id), null), new(QueueKeyOf(KeyOf(id)), null)], RequestTimeout.Max, cancellationToken);
     }
 
     /// <summary>
@@ -67,13 +67,13 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
     {
         if (lease.IsWatched)
         {
-            if (lease.Silent.For(nodeTimeout).Count == 0)
+            if (lease.Unresponsive.GetStale(nodeTimeout).Count == 0)
                 return 0;
             // If the watch's connection is dead, every member appears unresponsive.
-            lease.EndWatch();
+            lease.StopWatch();
         }
 
-        var removed = await lease.RemoveAsync(() => WithPlaces(lease.Silent.For(nodeTimeout).Keys), cancellationToken);
+        var removed = await lease.RemoveAsync(() => WithQueueKeys(lease.Unresponsive.GetStale(nodeTimeout).Keys), cancellationToken);
         return removed.Count(k => k.StartsWith(MembersLease.MemberPrefix, StringComparison.Ordinal));
     }
 
@@ -82,28 +82,28 @@ internal sealed class MemberList(LeaseApi api, SeatCache seat, MembersLease leas
     /// <summary>
     /// Converts the key of a member to the key of its queue entry. Both prefixes have the same length.
     /// </summary>
-    private static string PlaceOf(string key) => MembersLease.WaiterPrefix + key[MembersLease.MemberPrefix.Length..];
+    private static string QueueKeyOf(string key) => MembersLease.WaiterPrefix + key[MembersLease.MemberPrefix.Length..];
 
-    private static string[] WithPlaces(ICollection<string> keys) => [.. keys.Union(keys.Select(PlaceOf))];
+    private static string[] WithQueueKeys(ICollection<string> keys) => [.. keys.Union(keys.Select(QueueKeyOf))];
 
-    private void LeadsNoMore(CandidateId id)
+    private void ClearLeader(CandidateId id)
     {
         if (_leader?.Id != id)
             return;
         _leader = null;
-        lease.EndWatch();
+        lease.StopWatch();
     }
 
-    private Member[] Members(IDictionary<string, string> all) => all
+    private Member[] ParseMembers(IDictionary<string, string> all) => all
         .Where(a => a.Key.StartsWith(MembersLease.MemberPrefix, StringComparison.Ordinal))
-        .Select(a => ForeignJson.Parse(a.Value, LeaseJson.Default.Member))
+        .Select(a => UntrustedJson.Parse(a.Value, LeaseJson.Default.Member))
         .OfType<Member>()
         .Where(m => m.Id is { NodeId: not null, Incarnation: not null })
-        .Select(AsRenewed)
+        .Select(WithRenewalAsHeartbeat)
         .Ranked();
 
-    private Member AsRenewed(Member member) =>
-        seat.Newest is { RenewedAt: { } renewedAt } held && held.IsHeldBy(member.Id) && renewedAt > member.LastHeartbeat
+    private Member WithRenewalAsHeartbeat(Member member) =>
+        cache.Latest is { RenewedAt: { } renewedAt } held && held.IsHeldBy(member.Id) && renewedAt > member.LastHeartbeat
             ? member with { LastHeartbeat = renewedAt }
             : member;
 }

@@ -18,76 +18,76 @@ internal sealed class MembersLease(LeaseApi api, string name)
     /// <summary>
     /// An attempt fails only if it conflicts with the creation of the Lease or with many concurrent writes.
     /// </summary>
-    private const int MostRounds = 10;
+    private const int MaxAttempts = 10;
 
     /// <summary>
     /// The limit for members and waiters combined. A watch delivers all of them on every heartbeat of any member, which
     /// is too much traffic beyond this size.
     /// </summary>
-    private const int MostWatched = 200;
+    private const int MaxWatchedEntries = 200;
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly MembersWatch _watch = new(api, name);
-    private Version _newest = new(null, 0, new Dictionary<string, string>());
+    private Snapshot _latest = new(null, 0, new Dictionary<string, string>());
 
     /// <summary>All annotations of the latest version that this process has seen.</summary>
-    public IDictionary<string, string> Newest => Volatile.Read(ref _newest).Annotations;
+    public IDictionary<string, string> Latest => Volatile.Read(ref _latest).Annotations;
 
     /// <summary>Whether a watch is keeping the annotations up to date.</summary>
-    public bool IsWatched => _watch.IsOn;
+    public bool IsWatched => _watch.IsRunning;
 
-    public SilentMembers<string> Silent { get; } = new(api.Clock);
+    public HeartbeatTracker<string> Unresponsive { get; } = new(api.Clock);
 
     /// <summary>
     /// Returns the key of a member or waiter. It is a hash, because annotation names are limited in length.
     /// </summary>
     public static string KeyOf(CandidateId id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}")).AsSpan(0, 16));
 
-    public async ValueTask<IDictionary<string, string>> LookAsync(TimeSpan bound, CancellationToken cancellationToken) =>
-        Hear((await api.LookAsync(name, bound, cancellationToken)).Lease);
+    public async ValueTask<IDictionary<string, string>> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        Update((await api.ReadAsync(name, timeout, cancellationToken)).Lease);
 
     /// <summary>Sets annotations, and removes those whose value is null.</summary>
     public async ValueTask<IDictionary<string, string>> WriteAsync(
-        KeyValuePair<string, string?>[] changes, TimeSpan bound, CancellationToken cancellationToken)
+        KeyValuePair<string, string?>[] changes, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var patch = Patches.Of(changes);
-        for (var round = 1; round <= MostRounds; round++)
+        var patch = Patches.Create(changes);
+        for (var attempt = 1; attempt <= MaxAttempts; attempt++)
         {
-            if (await api.PatchAsync(name, patch, bound, cancellationToken) is { } written)
-                return Hear(written);
-            var first = changes.Where(c => c.Value is not null).ToDictionary(c => c.Key, c => c.Value!);
-            if (first.Count == 0)
+            if (await api.PatchAsync(name, patch, timeout, cancellationToken) is { } written)
+                return Update(written);
+            var initial = changes.Where(c => c.Value is not null).ToDictionary(c => c.Key, c => c.Value!);
+            if (initial.Count == 0)
             {
                 // Either the Lease does not exist and there is nothing to remove, or the patch conflicted with
                 // concurrent writes.
-                if ((await api.LookAsync(name, bound, cancellationToken)).Lease is null)
-                    return Hear(null);
+                if ((await api.ReadAsync(name, timeout, cancellationToken)).Lease is null)
+                    return Update(null);
                 continue;
             }
 
-            if (await api.CreateAsync(name, first, new V1LeaseSpec(), bound, cancellationToken) is { } made)
-                return Hear(made);
+            if (await api.CreateAsync(name, initial, new V1LeaseSpec(), timeout, cancellationToken) is { } created)
+                return Update(created);
         }
 
-        throw new StoreUnavailableException($"kubernetes: a write to the Lease {name} conflicted {MostRounds} times in a row; check what else writes to it");
+        throw new StoreUnavailableException($"kubernetes: a write to the Lease {name} conflicted {MaxAttempts} times in a row; check what else writes to it");
     }
 
     /// <summary>
     /// Reads the Lease and removes the selected annotations, on condition that it has not changed since the read.
     /// </summary>
     /// <returns>The keys that were removed.</returns>
-    public async ValueTask<string[]> RemoveAsync(Func<string[]> choose, CancellationToken cancellationToken)
+    public async ValueTask<string[]> RemoveAsync(Func<string[]> selectKeys, CancellationToken cancellationToken)
     {
-        for (var round = 1; round <= MostRounds; round++)
+        for (var attempt = 1; attempt <= MaxAttempts; attempt++)
         {
-            var lease = (await api.LookAsync(name, RequestBound.Longest, cancellationToken)).Lease;
-            Hear(lease);
-            var gone = choose();
-            if (gone.Length == 0)
+            var lease = (await api.ReadAsync(name, RequestTimeout.Max, cancellationToken)).Lease;
+            Update(lease);
+            var keys = selectKeys();
+            if (keys.Length == 0)
                 return [];
-            var patch = Patches.Of(gone.Select(k => KeyValuePair.Create(k, (string?)null)), lease!.Metadata.ResourceVersion);
-            if (await api.PatchAsync(name, patch, RequestBound.Longest, cancellationToken) is not null)
-                return gone;
+            var patch = Patches.Create(keys.Select(k => KeyValuePair.Create(k, (string?)null)), lease!.Metadata.ResourceVersion);
+            if (await api.PatchAsync(name, patch, RequestTimeout.Max, cancellationToken) is not null)
+                return keys;
         }
 
         // Frequent heartbeats conflicted with every attempt. The caller tries again later.
@@ -95,44 +95,44 @@ internal sealed class MembersLease(LeaseApi api, string name)
     }
 
     /// <summary>Starts watching for changes, unless there are too many entries.</summary>
-    public void Watch()
+    public void StartWatch()
     {
-        if (Newest.Count <= MostWatched)
-            _watch.Begin(Volatile.Read(ref _newest).Number, l => Hear(l).Count <= MostWatched);
+        if (Latest.Count <= MaxWatchedEntries)
+            _watch.Start(Volatile.Read(ref _latest).ResourceVersion, l => Update(l).Count <= MaxWatchedEntries);
     }
 
-    public void EndWatch() => _watch.End();
+    public void StopWatch() => _watch.Stop();
 
     /// <summary>Records a leader's renewal, which counts as its heartbeat.</summary>
-    public void HeardOf(CandidateId leader, long at) => Silent.Heard(MemberPrefix + KeyOf(leader), at);
+    public void RecordRenewal(CandidateId leader, long at) => Unresponsive.MarkAlive(MemberPrefix + KeyOf(leader), at);
 
     /// <summary>
     /// Whether a key belongs to a member, or to a waiter that may have died before its first heartbeat.
     /// </summary>
-    private static bool IsBeat(string key, IDictionary<string, string> all) =>
+    private static bool CountsAsHeartbeat(string key, IDictionary<string, string> all) =>
         key.StartsWith(MemberPrefix, StringComparison.Ordinal) ||
         (key.StartsWith(WaiterPrefix, StringComparison.Ordinal) && !all.ContainsKey(MemberPrefix + key[WaiterPrefix.Length..]));
 
     /// <summary>Caches a version unless a newer one is already cached, and returns its annotations.</summary>
-    private IDictionary<string, string> Hear(V1Lease? lease)
+    private IDictionary<string, string> Update(V1Lease? lease)
     {
-        var heard = new Version(
-            lease?.Metadata.Uid, SeatView.Number(lease?.Metadata.ResourceVersion), lease?.Metadata.Annotations ?? new Dictionary<string, string>());
-        lock (_gate)
+        var snapshot = new Snapshot(
+            lease?.Metadata.Uid, LeaseView.ParseVersion(lease?.Metadata.ResourceVersion), lease?.Metadata.Annotations ?? new Dictionary<string, string>());
+        lock (_lock)
         {
-            if (heard.Lease != _newest.Lease || heard.Number >= _newest.Number)
+            if (snapshot.Uid != _latest.Uid || snapshot.ResourceVersion >= _latest.ResourceVersion)
             {
-                Volatile.Write(ref _newest, heard);
-                Silent.Saw(heard.Annotations.Where(a => IsBeat(a.Key, heard.Annotations))
-                    .Select(a => (a.Key, a.Value, api.Time.Now - ForeignJson.Parse(a.Value, LeaseJson.Default.Member)?.LastHeartbeat)));
+                Volatile.Write(ref _latest, snapshot);
+                Unresponsive.Update(snapshot.Annotations.Where(a => CountsAsHeartbeat(a.Key, snapshot.Annotations))
+                    .Select(a => (a.Key, a.Value, api.Time.Now - UntrustedJson.Parse(a.Value, LeaseJson.Default.Member)?.LastHeartbeat)));
             }
         }
 
-        return heard.Annotations;
+        return snapshot.Annotations;
     }
 
-    /// <param name="Lease">The UID of the Lease, or null if it does not exist.</param>
-    /// <param name="Number">The resource version as a number.</param>
+    /// <param name="Uid">The UID of the Lease, or null if it does not exist.</param>
+    /// <param name="ResourceVersion">The resource version as a number.</param>
     /// <param name="Annotations">All annotations of the Lease.</param>
-    private sealed record Version(string? Lease, long Number, IDictionary<string, string> Annotations);
+    private sealed record Snapshot(string? Uid, long ResourceVersion, IDictionary<string, string> Annotations);
 }

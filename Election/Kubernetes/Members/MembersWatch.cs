@@ -11,27 +11,27 @@ internal sealed class MembersWatch(LeaseApi api, string name)
 {
     private CancellationTokenSource? _watching;
 
-    public bool IsOn => Volatile.Read(ref _watching) is not null;
+    public bool IsRunning => Volatile.Read(ref _watching) is not null;
 
     /// <summary>Starts the watch unless it is already running.</summary>
     /// <param name="version">The latest known resource version.</param>
-    /// <param name="hear">Called for each later version. Returning false stops the watch.</param>
-    public void Begin(long version, Func<V1Lease, bool> hear)
+    /// <param name="onChange">Called for each later version. Returning false stops the watch.</param>
+    public void Start(long version, Func<V1Lease, bool> onChange)
     {
         var watching = new CancellationTokenSource();
         if (Interlocked.CompareExchange(ref _watching, watching, null) is null)
-            _ = Apart.Start(() => WatchAsync(watching, version, hear));
+            _ = DetachedTask.Start(() => WatchAsync(watching, version, onChange));
     }
 
-    public void End() => _ = Interlocked.Exchange(ref _watching, null)?.CancelAsync();
+    public void Stop() => _ = Interlocked.Exchange(ref _watching, null)?.CancelAsync();
 
-    private async Task WatchAsync(CancellationTokenSource watching, long version, Func<V1Lease, bool> hear)
+    private async Task WatchAsync(CancellationTokenSource watching, long version, Func<V1Lease, bool> onChange)
     {
         try
         {
             await foreach (var (lease, isDeleted) in api.WatchAsync(name, $"{version}", watching.Token))
             {
-                if (isDeleted || !hear(lease))
+                if (isDeleted || !onChange(lease))
                     break;
             }
         }

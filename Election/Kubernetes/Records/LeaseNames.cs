@@ -16,31 +16,31 @@ namespace AspireElection.Stores.Kubernetes;
 /// </remarks>
 internal static partial class LeaseNames
 {
-    private const string Encoded = "x--";
-    private const string MembersEnd = ".members";
-    private const string LedgerEnd = ".ledger";
+    private const string EncodedPrefix = "x--";
+    private const string MembersSuffix = ".members";
+    private const string LedgerSuffix = ".ledger";
 
-    public static string Seat(string election) => IsPlain(election) ? election : Encode(election);
+    public static string Leader(string election) => IsPlain(election) ? election : Encode(election);
 
-    public static string Members(string election) => Seat(election) + MembersEnd;
+    public static string Members(string election) => Leader(election) + MembersSuffix;
 
-    public static string Ledger(string election) => Seat(election) + LedgerEnd;
+    public static string Ledger(string election) => Leader(election) + LedgerSuffix;
 
     private static bool IsPlain(string name) =>
-        Allowed().IsMatch(name) && !name.StartsWith(Encoded, StringComparison.Ordinal) &&
-        !name.EndsWith(MembersEnd, StringComparison.Ordinal) && !name.EndsWith(LedgerEnd, StringComparison.Ordinal);
+        ValidName().IsMatch(name) && !name.StartsWith(EncodedPrefix, StringComparison.Ordinal) &&
+        !name.EndsWith(MembersSuffix, StringComparison.Ordinal) && !name.EndsWith(LedgerSuffix, StringComparison.Ordinal);
 
     private static string Encode(string name)
     {
-        var lost = new StringBuilder();
+        var suffix = new StringBuilder();
         for (var i = 0; i < name.Length; i += 2)
-            lost.Append("0123456789a"[(Lost(name[i]) * 4) + (i + 1 < name.Length ? Lost(name[i + 1]) : 0)]);
-        var small = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-'));
-        return $"{Encoded}{small}-{lost}";
+            suffix.Append("0123456789a"[(CharacterClass(name[i]) * 4) + (i + 1 < name.Length ? CharacterClass(name[i + 1]) : 0)]);
+        var lowercase = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-'));
+        return $"{EncodedPrefix}{lowercase}-{suffix}";
     }
 
-    private static int Lost(char c) => c == '.' ? 2 : c == '_' || char.IsAsciiLetterUpper(c) ? 1 : 0;
+    private static int CharacterClass(char c) => c == '.' ? 2 : c == '_' || char.IsAsciiLetterUpper(c) ? 1 : 0;
 
     [GeneratedRegex(@"\A[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*\z")]
-    private static partial Regex Allowed();
+    private static partial Regex ValidName();
 }

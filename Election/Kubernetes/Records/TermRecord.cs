@@ -30,14 +30,14 @@ internal sealed record TermRecord(
 {
     public const string Annotation = "aspire-election/term";
 
-    private const int Known = 1;
+    private const int CurrentVersion = 1;
 
     /// <summary>A longer address would be unusable, so it is not stored.</summary>
-    private const int LongestAddress = 500;
+    private const int MaxAddressLength = 500;
 
-    public static TermRecord New(
-        Candidacy candidacy, long token, long first, DateTimeOffset since, int transitions) => new(
-            Known, token, first, candidacy.Id, candidacy.Address is { Length: <= LongestAddress } address ? address : null,
+    public static TermRecord Create(
+        Candidacy candidacy, long token, long firstToken, DateTimeOffset since, int transitions) => new(
+            CurrentVersion, token, firstToken, candidacy.Id, candidacy.Address is { Length: <= MaxAddressLength } address ? address : null,
             candidacy.LeaseDuration.TotalMilliseconds, since, transitions);
 
     /// <summary>The <c>holderIdentity</c> of the Lease, which other tools display.</summary>
@@ -45,7 +45,7 @@ internal sealed record TermRecord(
     public string Identity => $"{Holder.NodeId}_{Holder.Incarnation}";
 
     [JsonIgnore]
-    public TimeSpan Lease => TimeSpan.FromMilliseconds(Milliseconds);
+    public TimeSpan LeaseDuration => TimeSpan.FromMilliseconds(Milliseconds);
 
     /// <summary>
     /// Returns null if the annotation is missing or has an unknown format. Callers then rely on the fields of the
@@ -55,11 +55,11 @@ internal sealed record TermRecord(
     {
         if (annotations is null || !annotations.TryGetValue(Annotation, out var text))
             return null;
-        var record = ForeignJson.Parse(text, LeaseJson.Default.TermRecord);
-        return record is { Version: Known, Token: > 0, Milliseconds: > 0 and <= int.MaxValue, Holder: { NodeId: not null, Incarnation: not null } } ? record : null;
+        var record = UntrustedJson.Parse(text, LeaseJson.Default.TermRecord);
+        return record is { Version: CurrentVersion, Token: > 0, Milliseconds: > 0 and <= int.MaxValue, Holder: { NodeId: not null, Incarnation: not null } } ? record : null;
     }
 
-    public string ToText() => JsonSerializer.Serialize(this, LeaseJson.Default.TermRecord);
+    public string ToJson() => JsonSerializer.Serialize(this, LeaseJson.Default.TermRecord);
 }
 
 /// <summary>The JSON serialization context for the annotations.</summary>

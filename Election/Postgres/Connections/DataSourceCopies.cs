@@ -46,7 +46,7 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
     public bool HasInitializer => CanCopy && runsInitializer && Initializers[0]!.GetValue(source) is not null;
 
     /// <summary>A copy of the application's settings, without the password.</summary>
-    public NpgsqlConnectionStringBuilder NewSettings() => new(source.ConnectionString) { Password = null };
+    public NpgsqlConnectionStringBuilder CreateSettings() => new(source.ConnectionString) { Password = null };
 
     public async Task<NpgsqlConnection> OpenAsync(NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken)
     {
@@ -85,7 +85,7 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
             return await template.CloneWithAsync(connectionString, cancellationToken);
         }
 
-        var copy = CopyFor(connectionString);
+        var copy = GetOrCreateCopy(connectionString);
         // A periodic provider or the application may have changed the password since the last connection.
         if (PasswordProviders[0]!.GetValue(source) is null &&
             await (ValueTask<string?>)GetPassword!.Invoke(source, [true, cancellationToken])! is { } password)
@@ -96,7 +96,7 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
         return copy.CreateConnection();
     }
 
-    private NpgsqlDataSource CopyFor(string connectionString)
+    private NpgsqlDataSource GetOrCreateCopy(string connectionString)
     {
         lock (_copies)
         {

@@ -7,12 +7,12 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>An unpooled connection whose calls fail as soon as another server is known to be the primary.</summary>
 /// <param name="connection">The open connection.</param>
 /// <param name="primary">The server that the connection reached.</param>
-/// <param name="lease">The lease duration of the terms that the session may hold.</param>
+/// <param name="leaseDuration">The lease duration of the terms that the session may hold.</param>
 /// <param name="clock">Delays the closing of an abandoned connection.</param>
-internal sealed class DedicatedSession(NpgsqlConnection connection, Primary primary, TimeSpan lease, TimeProvider clock)
+internal sealed class DedicatedSession(NpgsqlConnection connection, Primary primary, TimeSpan leaseDuration, TimeProvider clock)
     : IAsyncDisposable
 {
-    private static readonly TimeSpan ShortestPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MinProbeDelay = TimeSpan.FromMilliseconds(500);
 
     private Task _call = Task.CompletedTask;
 
@@ -21,15 +21,15 @@ internal sealed class DedicatedSession(NpgsqlConnection connection, Primary prim
     public bool IsOpen => connection.State == ConnectionState.Open && !primary.Replaced.IsCompleted;
 
     /// <summary>Returns how late a response may be before the store probes for a new primary.</summary>
-    public static TimeSpan PatienceFor(TimeSpan lease) =>
-        TimeSpan.FromTicks(Math.Clamp(lease.Ticks / 8, ShortestPatience.Ticks, PrimaryLocator.LongestPatience.Ticks));
+    public static TimeSpan ProbeDelayFor(TimeSpan leaseDuration) =>
+        TimeSpan.FromTicks(Math.Clamp(leaseDuration.Ticks / 8, MinProbeDelay.Ticks, PrimaryLocator.DefaultProbeDelay.Ticks));
 
     /// <param name="statements">Uses <see cref="Connection"/>.</param>
     /// <param name="expected">How long the statements may legitimately block in the server.</param>
     public Task RunAsync(Func<Task> statements, TimeSpan expected = default) =>
         primary.Failure is { } failure
             ? Task.FromException(failure)
-            : primary.WaitAsync(_call = statements(), expected, PatienceFor(lease));
+            : primary.WaitAsync(_call = statements(), expected, ProbeDelayFor(leaseDuration));
 
     /// <inheritdoc cref="RunAsync"/>
     public async Task<T> QueryAsync<T>(Func<Task<T>> statements, TimeSpan expected = default)
@@ -44,22 +44,22 @@ internal sealed class DedicatedSession(NpgsqlConnection connection, Primary prim
     /// the wait, so a closed session is detected immediately.
     /// </summary>
     /// <returns>The error that ended the session, or null if the session is still open.</returns>
-    public async Task<Exception?> IdleAsync(Wake wake, long until)
+    public async Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until)
     {
-        var woken = wake.WaitUntilAsync(until).AsTask();
-        if (woken.IsCompleted)
+        var signaled = wakeSignal.WaitUntilAsync(until).AsTask();
+        if (signaled.IsCompleted)
             return primary.Failure;
         using var idle = new CancellationTokenSource();
         var read = connection.State == ConnectionState.Open
             ? connection.WaitAsync(idle.Token)
             : Task.FromException(new NpgsqlException("the session has ended"));
-        var first = await Task.WhenAny(woken, read, primary.Replaced);
-        if (first != woken)
-            wake.Set();
+        var first = await Task.WhenAny(signaled, read, primary.Replaced);
+        if (first != signaled)
+            wakeSignal.Set();
         // This cancels only the read. The session stays open.
         if (first != read)
             idle.Cancel();
-        await Task.WhenAll(woken, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(signaled, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return read.Exception?.InnerException ?? primary.Failure;
     }
 
@@ -77,7 +77,7 @@ internal sealed class DedicatedSession(NpgsqlConnection connection, Primary prim
     /// </summary>
     private async Task CloseLaterAsync()
     {
-        await Task.WhenAll(_call, Task.Delay(lease, clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_call, Task.Delay(leaseDuration, clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -13,14 +13,14 @@ internal static class HostRace
     /// <param name="connect">Connects to one host, and throws if it is unsuitable.</param>
     /// <param name="delay">How long a host may take before the next one is tried too.</param>
     /// <param name="clock">Measures the delay.</param>
-    /// <param name="fail">Creates the exception to throw when every host has failed.</param>
+    /// <param name="createException">Creates the exception to throw when every host has failed.</param>
     /// <param name="cancellationToken">Cancels all attempts.</param>
     public static async Task<HostConnection> RunAsync(
         IReadOnlyList<string> hosts,
         Func<string, CancellationToken, Task<HostConnection>> connect,
         TimeSpan delay,
         TimeProvider clock,
-        Func<IReadOnlyDictionary<string, Exception>, Exception> fail,
+        Func<IReadOnlyDictionary<string, Exception>, Exception> createException,
         CancellationToken cancellationToken)
     {
         Queue<string> untried = new(hosts);
@@ -51,7 +51,7 @@ internal static class HostRace
                 failures[host!] = attempt.Exception?.InnerException ?? new TimeoutException();
             }
 
-            throw fail(failures);
+            throw createException(failures);
         }
         finally
         {

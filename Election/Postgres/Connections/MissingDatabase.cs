@@ -24,7 +24,7 @@ internal static class MissingDatabase
         try
         {
             await using var connection = (await locator.ConnectAsync(
-                settings => settings.Database = MaintenanceDatabase, PrimaryLocator.LongestPatience, cancellationToken)).Connection;
+                settings => settings.Database = MaintenanceDatabase, PrimaryLocator.DefaultProbeDelay, cancellationToken)).Connection;
             await connection.RunAsync([new($"CREATE DATABASE {Sql.Quoted(name)}")], cancellationToken);
             return new DatabaseCreation(name, ByThisNode: true);
         }
@@ -34,7 +34,7 @@ internal static class MissingDatabase
         }
         catch (PostgresException refused)
         {
-            throw errors.Unfit(
+            throw errors.CreateException(
                 $"the database does not exist, and creating it failed: {refused.MessageText} ({refused.SqlState}); create it, or grant the user CREATEDB");
         }
     }

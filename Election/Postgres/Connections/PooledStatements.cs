@@ -9,41 +9,41 @@ namespace AspireElection.Stores.Postgres;
 internal sealed class PooledStatements(StoreConnections connections, PostgresSchema schema, PostgresErrors errors, TimeProvider clock)
     : IDisposable
 {
-    private static readonly TimeSpan WayFor = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan YieldDuration = TimeSpan.FromMilliseconds(200);
 
     private readonly SemaphoreSlim _slots = new(StoreConnections.PoolSize);
     private volatile bool _hasTables;
-    private volatile Task _way = Task.CompletedTask;
+    private volatile Task _yieldDelay = Task.CompletedTask;
 
     /// <summary>
     /// Delays pooled statements after a full batch of leases was acquired, so that they do not slow the next batch.
     /// </summary>
-    public void MakeWay() => _way = Task.Delay(WayFor, clock);
+    public void YieldToAcquisitions() => _yieldDelay = Task.Delay(YieldDuration, clock);
 
     /// <summary>
     /// Runs the statements and returns the result rows. The statements are created after connecting, and again for each
     /// retry.
     /// </summary>
-    public async Task<List<T>> QueryAsync<T>(Func<NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
+    public async Task<List<T>> QueryAsync<T>(Func<NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, T> readRow, CancellationToken cancellationToken)
     {
-        await _way.WaitAsync(cancellationToken);
-        for (var repeated = 0; ; repeated++)
+        await _yieldDelay.WaitAsync(cancellationToken);
+        for (var retries = 0; ; retries++)
         {
             await _slots.WaitAsync(cancellationToken);
             try
             {
                 return await connections.UsePooledAsync(QueryOnAsync, cancellationToken);
             }
-            catch (PostgresException exception) when (repeated == 0 && exception.SqlState == PostgresErrorCodes.UndefinedTable)
+            catch (PostgresException exception) when (retries == 0 && exception.SqlState == PostgresErrorCodes.UndefinedTable)
             {
                 _hasTables = false;
             }
-            catch (PostgresException exception) when (PostgresErrors.AskToRepeat(exception, repeated) || (repeated == 0 && exception.SqlState == PostgresErrorCodes.IdleSessionTimeout))
+            catch (PostgresException exception) when (PostgresErrors.ShouldRetry(exception, retries) || (retries == 0 && exception.SqlState == PostgresErrorCodes.IdleSessionTimeout))
             {
                 // Nothing was written, so a retry is safe. A role's idle_session_timeout also ends idle pooled
                 // sessions.
             }
-            catch (Exception exception) when (PostgresErrors.AreOfServer(exception))
+            catch (Exception exception) when (PostgresErrors.IsServerError(exception))
             {
                 throw errors.Unavailable(exception);
             }
@@ -61,9 +61,9 @@ internal sealed class PooledStatements(StoreConnections connections, PostgresSch
             var isUnreplicated = false;
             // The server sends this notice when a commit stops waiting for its standbys. The write is kept locally.
             connection.Notice += (_, e) => isUnreplicated |= e.Notice.Routine == "SyncRepWaitForLSN";
-            var rows = await schema.QueryAsync(connection, statements(), row, cancellationToken);
+            var rows = await schema.QueryAsync(connection, statements(), readRow, cancellationToken);
             return isUnreplicated
-                ? throw errors.Unfit("the write waits for a synchronous standby that is unavailable; restore it, or remove it from synchronous_standby_names")
+                ? throw errors.CreateException("the write waits for a synchronous standby that is unavailable; restore it, or remove it from synchronous_standby_names")
                 : rows;
         }
     }

@@ -10,8 +10,8 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal sealed class PostgresErrors
 {
-    private const int MostRepeats = 20;
-    private const string CheckLocks = "whether another session has locked the election's tables (pg_locks)";
+    private const int MaxRetries = 20;
+    private const string CheckLocksAdvice = "whether another session has locked the election's tables (pg_locks)";
 
     private readonly string _server;
     private readonly string _user;
@@ -20,9 +20,9 @@ internal sealed class PostgresErrors
     {
         var settings = new NpgsqlConnectionStringBuilder(connectionString);
         var host = settings.Host is { Length: > 0 } named ? named : "(no host)";
-        var place = host.Contains(',', StringComparison.Ordinal) || host.StartsWith('/') ? host : $"{host}:{settings.Port}";
+        var endpoint = host.Contains(',', StringComparison.Ordinal) || host.StartsWith('/') ? host : $"{host}:{settings.Port}";
         _user = settings.Username ?? string.Empty;
-        _server = $"postgres at {place}, database '{settings.Database ?? settings.Username}', user '{settings.Username}'";
+        _server = $"postgres at {endpoint}, database '{settings.Database ?? settings.Username}', user '{settings.Username}'";
     }
 
     /// <summary>
@@ -34,15 +34,15 @@ internal sealed class PostgresErrors
     /// Whether the retry limit allows another attempt at a statement that the server rolled back because of a conflict,
     /// as it does at higher isolation levels.
     /// </summary>
-    public static bool AskToRepeat(PostgresException refused, int repeated) =>
-        repeated < MostRepeats && refused.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected;
+    public static bool ShouldRetry(PostgresException refused, int retries) =>
+        retries < MaxRetries && refused.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected;
 
     /// <summary>Whether the same statement is likely to succeed in a moment.</summary>
     public static bool IsTransient(Exception exception) => exception is PostgresException refused &&
-        (AskToRepeat(refused, 0) || refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.UndefinedTable);
+        (ShouldRetry(refused, 0) || refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.UndefinedTable);
 
     /// <summary>Whether the server or the connection failed, as opposed to the caller or this code.</summary>
-    public static bool AreOfServer(Exception exception) =>
+    public static bool IsServerError(Exception exception) =>
         exception is NpgsqlException or SocketException or IOException or TimeoutException;
 
     /// <summary>Whether the host may no longer be the primary.</summary>
@@ -50,20 +50,20 @@ internal sealed class PostgresErrors
         refused.SqlState is PostgresErrorCodes.ReadOnlySqlTransaction or PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown;
 
     public StoreUnavailableException Unavailable(Exception exception) =>
-        new(Line(Describe(exception)), exception) { IsUnsuitable = exception is UnsuitableServerException };
+        new(FormatMessage(Describe(exception)), exception) { IsUnsuitable = exception is UnsuitableServerException };
 
-    public Exception ForPeople(Exception exception) => AreOfServer(exception) ? Unavailable(exception) : exception;
+    public Exception Translate(Exception exception) => IsServerError(exception) ? Unavailable(exception) : exception;
 
-    public StoreUnavailableException Unfit(string found) => new(Line(found));
+    public StoreUnavailableException CreateException(string problem) => new(FormatMessage(problem));
 
     /// <summary>
     /// Creates the error for a server that responds but cannot host leases until the server or the store is
     /// reconfigured.
     /// </summary>
-    public StoreUnavailableException Unsuitable(string found) => new(Line(found)) { IsUnsuitable = true };
+    public StoreUnavailableException Unsuitable(string problem) => new(FormatMessage(problem)) { IsUnsuitable = true };
 
     public StoreUnavailableException SchemaIsInaccessible(string schema, PostgresException refused) => new(
-        Line($"{FirstLine(refused.MessageText)} ({refused.SqlState}); the schema {Sql.Quoted(schema)} is missing or inaccessible: as an administrator, run " +
+        FormatMessage($"{FirstLine(refused.MessageText)} ({refused.SqlState}); the schema {Sql.Quoted(schema)} is missing or inaccessible: as an administrator, run " +
             $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(schema)}; GRANT USAGE, CREATE ON SCHEMA {Sql.Quoted(schema)} TO {Sql.Quoted(_user)}"),
         refused);
 
@@ -71,7 +71,7 @@ internal sealed class PostgresErrors
     public StoreUnavailableException NoPrimary(IReadOnlyDictionary<string, Exception> failures)
     {
         var hosts = failures.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => $"[{f.Key}] {Describe(f.Value)}");
-        return new(Line($"no host is a usable primary. {string.Join(". ", hosts)}"), failures.Values.MaxBy(f => f is PostgresException));
+        return new(FormatMessage($"no host is a usable primary. {string.Join(". ", hosts)}"), failures.Values.MaxBy(f => f is PostgresException));
     }
 
     private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd().TrimEnd('.');
@@ -82,7 +82,7 @@ internal sealed class PostgresErrors
             yield return cause;
     }
 
-    private string Line(string found) => $"{_server}: {found}";
+    private string FormatMessage(string problem) => $"{_server}: {problem}";
 
     private string Describe(Exception exception)
     {
@@ -98,7 +98,7 @@ internal sealed class PostgresErrors
             SocketException or { InnerException: SocketException } =>
                 $"not reached ({root}); check that the server is running, and the host and port",
             TimeoutException or { InnerException: TimeoutException } =>
-                $"no response in time ({FirstLine(exception.Message)}); check the server, the network, and {CheckLocks}",
+                $"no response in time ({FirstLine(exception.Message)}); check the server, the network, and {CheckLocksAdvice}",
             IOException or { InnerException: IOException } => $"the connection broke ({root}); reconnecting",
             { InnerException: not null } => $"{FirstLine(exception.Message)} ({root})",
             _ => root,
@@ -121,7 +121,7 @@ internal sealed class PostgresErrors
         PostgresErrorCodes.ReadOnlySqlTransaction =>
             "connect to the primary, or remove default_transaction_read_only from the user and the database",
         PostgresErrorCodes.UndefinedTable => "the election's tables are re-created on the next attempt",
-        PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.LockNotAvailable => $"check whether the server is slow, and {CheckLocks}",
+        PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.LockNotAvailable => $"check whether the server is slow, and {CheckLocksAdvice}",
         PostgresErrorCodes.IdleSessionTimeout => "this process was paused or cut off for too long; reconnecting",
         _ => null,
     };

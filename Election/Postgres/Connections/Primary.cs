@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal sealed class Primary(string serverStart, PrimaryLocator locator, TimeProvider clock)
 {
-    private static readonly TimeSpan RarestProbe = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxProbeDelay = TimeSpan.FromSeconds(10);
 
     private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -39,17 +39,17 @@ internal sealed class Primary(string serverStart, PrimaryLocator locator, TimePr
     /// </summary>
     /// <param name="call">The call, which must have a timeout.</param>
     /// <param name="expected">How long the call may legitimately block in the server.</param>
-    /// <param name="patience">How much longer the call may take before the store probes for a new primary.</param>
-    public async Task WaitAsync(Task call, TimeSpan expected, TimeSpan patience)
+    /// <param name="probeDelay">How much longer the call may take before the store probes for a new primary.</param>
+    public async Task WaitAsync(Task call, TimeSpan expected, TimeSpan probeDelay)
     {
         var either = Task.WhenAny(call, Replaced);
         Task<bool>? probe = null;
-        for (var limit = expected + patience; !await either.CompletesWithinAsync(limit, clock); limit = patience)
+        for (var limit = expected + probeDelay; !await either.CompletesWithinAsync(limit, clock); limit = probeDelay)
         {
             // If the server accepts connections, it is only slow, and frequent probes would add to its load.
-            if (probe is { IsCompleted: true } && await probe && patience < RarestProbe)
-                patience *= 2;
-            probe = locator.ProbeAsync(patience);
+            if (probe is { IsCompleted: true } && await probe && probeDelay < MaxProbeDelay)
+                probeDelay *= 2;
+            probe = locator.ProbeAsync(probeDelay);
         }
 
         if (!call.IsCompleted)

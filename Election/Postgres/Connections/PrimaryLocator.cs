@@ -11,7 +11,7 @@ internal sealed class PrimaryLocator : IDisposable
     /// <summary>
     /// How long a host may be unresponsive before the others are tried, unless the lease duration is short.
     /// </summary>
-    public static readonly TimeSpan LongestPatience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan DefaultProbeDelay = TimeSpan.FromSeconds(2);
 
     // A switchover may make the old primary read-only. A user who is read-only everywhere can still observe.
     private const string Identify = """
@@ -33,7 +33,7 @@ internal sealed class PrimaryLocator : IDisposable
     public PrimaryLocator(DataSourceCopies copies, PostgresErrors errors, TimeProvider clock)
     {
         (_copies, _errors, _clock) = (copies, errors, clock);
-        _hosts = [.. (copies.NewSettings().Host ?? "").Split(',', StringSplitOptions.TrimEntries).Distinct()];
+        _hosts = [.. (copies.CreateSettings().Host ?? "").Split(',', StringSplitOptions.TrimEntries).Distinct()];
     }
 
     public bool HasSeveralHosts => _hosts.Length > 1;
@@ -44,7 +44,7 @@ internal sealed class PrimaryLocator : IDisposable
     /// <summary>Returns the application's connection settings, restricted to one host.</summary>
     public NpgsqlConnectionStringBuilder SettingsFor(string host)
     {
-        var settings = _copies.NewSettings();
+        var settings = _copies.CreateSettings();
         (settings.Host, settings.TargetSessionAttributes, settings.Enlist) = (host, null, false);
         // Multiplexed connections are never reset, so an initializer may rely on that.
         settings.NoResetOnClose |= settings.Multiplexing;
@@ -54,15 +54,15 @@ internal sealed class PrimaryLocator : IDisposable
 
     /// <summary>Opens a connection outside any pool.</summary>
     /// <param name="configure">Changes the application's settings for this connection.</param>
-    /// <param name="patience">How long the last known primary may take before the next host is tried too.</param>
+    /// <param name="probeDelay">How long the last known primary may take before the next host is tried too.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<(NpgsqlConnection Connection, Primary Primary)> ConnectAsync(
-        Action<NpgsqlConnectionStringBuilder>? configure, TimeSpan patience, CancellationToken cancellationToken)
+        Action<NpgsqlConnectionStringBuilder>? configure, TimeSpan probeDelay, CancellationToken cancellationToken)
     {
         var known = _current;
         // The first connection of a process is slow, and must not skip a host because of that.
         var reached = await RaceAsync(
-            [.. _hosts.OrderBy(host => host != known?.Host)], known, configure, known is null ? LongestPatience : patience, cancellationToken);
+            [.. _hosts.OrderBy(host => host != known?.Host)], known, configure, known is null ? DefaultProbeDelay : probeDelay, cancellationToken);
         if (known is null && HasSeveralHosts)
             reached = await PreferPromotedAsync(reached, configure, cancellationToken);
         lock (_gate)
@@ -80,12 +80,12 @@ internal sealed class PrimaryLocator : IDisposable
 
     /// <summary>Checks which server is the primary now. Concurrent callers share one check.</summary>
     /// <returns>Whether a primary was reached. The task never fails.</returns>
-    public Task<bool> ProbeAsync(TimeSpan patience)
+    public Task<bool> ProbeAsync(TimeSpan probeDelay)
     {
         lock (_gate)
         {
             if (_probe is not { IsCompleted: false })
-                _ = Apart.Start(() => _probe = Task.Run(() => TryConnectAsync(patience)));
+                _ = DetachedTask.Start(() => _probe = Task.Run(() => TryConnectAsync(probeDelay)));
             return _probe!;
         }
     }
@@ -113,7 +113,7 @@ internal sealed class PrimaryLocator : IDisposable
     private async Task<HostConnection> PreferPromotedAsync(
         HostConnection first, Action<NpgsqlConnectionStringBuilder>? configure, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(LongestPatience, _clock);
+        using var limit = new CancellationTokenSource(DefaultProbeDelay, _clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
         var later = _hosts.SkipWhile(host => host != first.Host).Skip(1);
         HostConnection[] primaries = [first, .. (await Task.WhenAll(later.Select(TryAsync))).OfType<HostConnection>()];
@@ -126,7 +126,7 @@ internal sealed class PrimaryLocator : IDisposable
         {
             try
             {
-                return await RaceAsync([host], null, configure, LongestPatience, either.Token);
+                return await RaceAsync([host], null, configure, DefaultProbeDelay, either.Token);
             }
             catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
             {
@@ -135,11 +135,11 @@ internal sealed class PrimaryLocator : IDisposable
         }
     }
 
-    private async Task<bool> TryConnectAsync(TimeSpan patience)
+    private async Task<bool> TryConnectAsync(TimeSpan probeDelay)
     {
         try
         {
-            await (await ConnectAsync(null, patience, _closing.Token)).Connection.DisposeAsync();
+            await (await ConnectAsync(null, probeDelay, _closing.Token)).Connection.DisposeAsync();
             return true;
         }
         catch (Exception)

@@ -15,17 +15,17 @@ internal static class Sql
     /// </summary>
     public const string AsynchronousCommit = "set_config('synchronous_commit', 'off', true)";
 
-    public static NpgsqlBatchCommand Of(string text, params ReadOnlySpan<object> values) => new NpgsqlBatchCommand(text).With(values);
+    public static NpgsqlBatchCommand Command(string text, params ReadOnlySpan<object> values) => new NpgsqlBatchCommand(text).WithParameters(values);
 
     /// <summary>
     /// Creates a statement whose first four parameters identify the writer: election, fencing token, node ID and
     /// incarnation.
     /// </summary>
-    public static NpgsqlBatchCommand Under(Term term, string text, params ReadOnlySpan<object> values) =>
-        Of(text, [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation, .. values]);
+    public static NpgsqlBatchCommand ForTerm(Term term, string text, params ReadOnlySpan<object> values) =>
+        Command(text, [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation, .. values]);
 
     /// <summary>Sets the parameter values. A prepared statement stays prepared.</summary>
-    public static NpgsqlBatchCommand With(this NpgsqlBatchCommand statement, params ReadOnlySpan<object> values)
+    public static NpgsqlBatchCommand WithParameters(this NpgsqlBatchCommand statement, params ReadOnlySpan<object> values)
     {
         for (var i = 0; i < values.Length; i++)
             (i < statement.Parameters.Count ? statement.Parameters[i] : statement.Parameters.Add(new NpgsqlParameter())).Value = values[i];
@@ -36,12 +36,12 @@ internal static class Sql
     public static object Column<TRow, T>(this IEnumerable<TRow> rows, Func<TRow, T> value) => rows.Select(value).ToArray();
 
     /// <summary>
-    /// Creates a batch. If <paramref name="apart"/> is true, each statement runs in a separate
+    /// Creates a batch. If <paramref name="separateTransactions"/> is true, each statement runs in a separate
     /// transaction, even if the previous one failed.
     /// </summary>
-    public static NpgsqlBatch Batch(this NpgsqlConnection connection, NpgsqlBatchCommand[] statements, bool apart = false)
+    public static NpgsqlBatch Batch(this NpgsqlConnection connection, NpgsqlBatchCommand[] statements, bool separateTransactions = false)
     {
-        var batch = new NpgsqlBatch(connection) { EnableErrorBarriers = apart };
+        var batch = new NpgsqlBatch(connection) { EnableErrorBarriers = separateTransactions };
         Array.ForEach(statements, batch.BatchCommands.Add);
         return batch;
     }
@@ -55,18 +55,18 @@ internal static class Sql
 
     /// <summary>Runs the statements and returns the rows of the first result set.</summary>
     public static async Task<List<T>> QueryAsync<T>(
-        this NpgsqlConnection connection, NpgsqlBatchCommand[] statements, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
+        this NpgsqlConnection connection, NpgsqlBatchCommand[] statements, Func<NpgsqlDataReader, T> readRow, CancellationToken cancellationToken)
     {
         await using var batch = connection.Batch(statements);
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
-        return await reader.RowsAsync(row, cancellationToken);
+        return await reader.ReadRowsAsync(readRow, cancellationToken);
     }
 
-    public static async Task<List<T>> RowsAsync<T>(this NpgsqlDataReader reader, Func<NpgsqlDataReader, T> row, CancellationToken cancellationToken)
+    public static async Task<List<T>> ReadRowsAsync<T>(this NpgsqlDataReader reader, Func<NpgsqlDataReader, T> readRow, CancellationToken cancellationToken)
     {
         var rows = new List<T>();
         while (await reader.ReadAsync(cancellationToken))
-            rows.Add(row(reader));
+            rows.Add(readRow(reader));
         return rows;
     }
 

@@ -38,23 +38,23 @@ internal sealed class StoreConnections : IDisposable
     /// Opens a session outside the application's pool. A pooled session could be lent out while it holds a lease, and
     /// the application's keep-alive statements or multiplexing would keep the session of a stalled leader alive.
     /// </summary>
-    /// <param name="lease">
+    /// <param name="leaseDuration">
     /// How long the connection may be idle before the operating system sends a TCP keepalive probe.
     /// </param>
     /// <param name="timeout">The default command timeout.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public async Task<DedicatedSession> OpenSessionAsync(TimeSpan lease, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<DedicatedSession> OpenSessionAsync(TimeSpan leaseDuration, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (connection, primary) = await _locator.ConnectAsync(Configure, DedicatedSession.PatienceFor(lease), cancellationToken);
-        return new DedicatedSession(connection, primary, lease, _clock);
+        var (connection, primary) = await _locator.ConnectAsync(Configure, DedicatedSession.ProbeDelayFor(leaseDuration), cancellationToken);
+        return new DedicatedSession(connection, primary, leaseDuration, _clock);
 
         void Configure(NpgsqlConnectionStringBuilder settings)
         {
             settings.KeepAlive = 0;
             // An earlier probe could end a session whose leader is still within its trust window.
             settings.TcpKeepAlive = true;
-            settings.TcpKeepAliveTime = Sql.Seconds(lease);
-            settings.TcpKeepAliveInterval = Sql.Seconds(lease / 3);
+            settings.TcpKeepAliveTime = Sql.Seconds(leaseDuration);
+            settings.TcpKeepAliveInterval = Sql.Seconds(leaseDuration / 3);
             settings.CommandTimeout = Sql.Seconds(timeout);
             // A cancelled statement ends its session without waiting for a server that may hang.
             settings.CancellationTimeout = -1;
@@ -75,19 +75,19 @@ internal sealed class StoreConnections : IDisposable
         if (!HasSeveralHosts)
             return await RunAsync(Source.OpenConnectionAsync(cancellationToken).AsTask());
         if (_locator.Current is null)
-            await (await _locator.ConnectAsync(null, PrimaryLocator.LongestPatience, cancellationToken)).Connection.DisposeAsync();
+            await (await _locator.ConnectAsync(null, PrimaryLocator.DefaultProbeDelay, cancellationToken)).Connection.DisposeAsync();
         var primary = _locator.Current!;
         var settings = _locator.SettingsFor(primary.Host);
         (settings.Pooling, settings.MinPoolSize, settings.MaxPoolSize) = (true, 0, PoolSize);
         var call = RunAsync(_copies.OpenAsync(settings, cancellationToken));
         try
         {
-            await primary.WaitAsync(call, TimeSpan.Zero, PrimaryLocator.LongestPatience);
+            await primary.WaitAsync(call, TimeSpan.Zero, PrimaryLocator.DefaultProbeDelay);
             return await call;
         }
         catch (NpgsqlException exception) when (PostgresErrors.SuggestsFailover(exception))
         {
-            _ = _locator.ProbeAsync(PrimaryLocator.LongestPatience);
+            _ = _locator.ProbeAsync(PrimaryLocator.DefaultProbeDelay);
             throw;
         }
 

@@ -28,7 +28,7 @@ namespace AspireElection.Fencing;
 public sealed class PostgresFencedTransaction : IAsyncDisposable
 {
     // IF NOT EXISTS is not enough: two sessions that create the table concurrently collide in the catalog (23505).
-    private const string Guard = "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
+    private const string LockForCreation = "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
 
     private const string Create = """
         CREATE TABLE IF NOT EXISTS election_fence (
@@ -37,12 +37,12 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
 
     // These settings make the server cancel the statement of a disconnected client and abort the transaction of an
     // unresponsive one.
-    private const string Bound = """
+    private const string SetTimeouts = """
         SELECT set_config('idle_in_transaction_session_timeout', $1, true), set_config('lock_timeout', $2, true),
             CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', true) END
         """;
 
-    private const string Take = """
+    private const string AcquireFence = """
         INSERT INTO election_fence AS f (election, token, node_id, incarnation) VALUES ($1, $2, $3, $4)
         ON CONFLICT (election) DO UPDATE
             SET token = excluded.token, node_id = excluded.node_id, incarnation = excluded.incarnation
@@ -50,7 +50,7 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
             OR (f.token, f.node_id, f.incarnation) = (excluded.token, excluded.node_id, excluded.incarnation)
         """;
 
-    private static readonly ConditionalWeakTable<NpgsqlDataSource, object> WithFence = [];
+    private static readonly ConditionalWeakTable<NpgsqlDataSource, object> SourcesWithFenceTable = [];
 
     private readonly NpgsqlTransaction _transaction;
 
@@ -86,29 +86,29 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         var connection = await dataSource.OpenConnectionAsync(cancellationToken);
         try
         {
-            if (!WithFence.TryGetValue(dataSource, out _))
+            if (!SourcesWithFenceTable.TryGetValue(dataSource, out _))
             {
                 // Check for the table first: a role that may only write to existing tables cannot even run CREATE TABLE
                 // IF NOT EXISTS.
                 if (await connection.RunAsync([new("SELECT to_regclass('election_fence') IS NULL")], cancellationToken) is true)
-                    await connection.RunAsync([new(Guard), new(Create)], cancellationToken);
-                WithFence.AddOrUpdate(dataSource, dataSource);
+                    await connection.RunAsync([new(LockForCreation), new(Create)], cancellationToken);
+                SourcesWithFenceTable.AddOrUpdate(dataSource, dataSource);
             }
 
-            for (var repeated = 0; ; repeated++)
+            for (var retries = 0; ; retries++)
             {
                 var transaction = await connection.BeginTransactionAsync(cancellationToken);
                 try
                 {
-                    var bound = Sql.Of(Bound, Sql.Milliseconds(leaseDuration), Sql.Milliseconds(leaseDuration * 2 + TimeSpan.FromSeconds(1)));
-                    await using var batch = connection.Batch([bound, Sql.Under(term, Take)]);
+                    var setTimeouts = Sql.Command(SetTimeouts, Sql.Milliseconds(leaseDuration), Sql.Milliseconds(leaseDuration * 2 + TimeSpan.FromSeconds(1)));
+                    await using var batch = connection.Batch([setTimeouts, Sql.ForTerm(term, AcquireFence)]);
                     await batch.ExecuteNonQueryAsync(cancellationToken);
                     if (batch.BatchCommands[1].RecordsAffected == 1)
                         return new PostgresFencedTransaction(connection, transaction);
                     ElectionTelemetry.StaleWriteRefused(term, "postgres");
                     throw new StaleTermException(term);
                 }
-                catch (PostgresException exception) when (PostgresErrors.AskToRepeat(exception, repeated))
+                catch (PostgresException exception) when (PostgresErrors.ShouldRetry(exception, retries))
                 {
                     // The previous transaction wrote the row while this one was waiting for it. The retry sees that
                     // write.
@@ -119,7 +119,7 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         catch (Exception exception)
         {
             if (exception is PostgresException { SqlState: PostgresErrorCodes.UndefinedTable })
-                WithFence.Remove(dataSource);
+                SourcesWithFenceTable.Remove(dataSource);
             await connection.DisposeAsync();
             throw;
         }

@@ -6,33 +6,33 @@ namespace AspireElection.Stores.Postgres;
 /// Combines concurrent calls from the elections of a process into one request to the server. A call joins the current
 /// request for as long as that request is waiting for a connection.
 /// </summary>
-internal sealed class SharedRequest<TAsked, TRow>(
-    PooledStatements pool, Func<List<TAsked>, NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, TRow> row, Func<TRow, string> electionOf)
+internal sealed class SharedRequest<TItem, TRow>(
+    PooledStatements pool, Func<List<TItem>, NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, TRow> readRow, Func<TRow, string> electionOf)
 {
     private readonly Lock _gate = new();
-    private Request? _open;
+    private Request? _pending;
 
     /// <summary>
     /// Adds an item to the current request and returns the rows for all of its callers, grouped by election.
     /// </summary>
-    public async ValueTask<ILookup<string, TRow>> AskAsync(TAsked asked, CancellationToken cancellationToken)
+    public async ValueTask<ILookup<string, TRow>> QueryAsync(TItem item, CancellationToken cancellationToken)
     {
         Request request;
         lock (_gate)
         {
-            request = _open ??= new Request();
-            request.Asked.Add(asked);
-            request.Waiting++;
-            request.Answer ??= Task.Run(() => SendAsync(request), CancellationToken.None);
+            request = _pending ??= new Request();
+            request.Items.Add(item);
+            request.WaiterCount++;
+            request.Response ??= Task.Run(() => SendAsync(request), CancellationToken.None);
         }
 
         try
         {
-            return await request.Answer.WaitAsync(cancellationToken);
+            return await request.Response.WaitAsync(cancellationToken);
         }
         catch (OperationCanceledException)
         {
-            GiveUp(request);
+            Abandon(request);
             throw;
         }
     }
@@ -41,45 +41,45 @@ internal sealed class SharedRequest<TAsked, TRow>(
     {
         try
         {
-            return (await pool.QueryAsync(() => statements(Close(request)), row, request.GivenUp.Token)).ToLookup(electionOf);
+            return (await pool.QueryAsync(() => statements(Close(request)), readRow, request.Abandoned.Token)).ToLookup(electionOf);
         }
         finally
         {
             Close(request);
             // An abandoned request ends as canceled, so that its exception does not go unobserved.
-            request.GivenUp.Token.ThrowIfCancellationRequested();
+            request.Abandoned.Token.ThrowIfCancellationRequested();
         }
     }
 
-    private List<TAsked> Close(Request request)
+    private List<TItem> Close(Request request)
     {
         lock (_gate)
-            _open = _open == request ? null : _open;
-        return request.Asked;
+            _pending = _pending == request ? null : _pending;
+        return request.Items;
     }
 
     /// <summary>Removes one caller from the request, and cancels the request if no caller is left.</summary>
-    private void GiveUp(Request request)
+    private void Abandon(Request request)
     {
         lock (_gate)
         {
-            if (--request.Waiting > 0)
+            if (--request.WaiterCount > 0)
                 return;
-            _open = _open == request ? null : _open;
+            _pending = _pending == request ? null : _pending;
         }
 
-        _ = request.GivenUp.CancelAsync();
+        _ = request.Abandoned.CancelAsync();
     }
 
     private sealed class Request
     {
-        public List<TAsked> Asked { get; } = [];
+        public List<TItem> Items { get; } = [];
 
-        public int Waiting { get; set; }
+        public int WaiterCount { get; set; }
 
-        public Task<ILookup<string, TRow>>? Answer { get; set; }
+        public Task<ILookup<string, TRow>>? Response { get; set; }
 
         /// <summary>Never disposed, because the last caller may cancel just as the response arrives.</summary>
-        public CancellationTokenSource GivenUp { get; } = new();
+        public CancellationTokenSource Abandoned { get; } = new();
     }
 }

@@ -32,11 +32,11 @@ internal static class AppliedMigrations
     {
         if (!await ExistsAsync(connection, cancellationToken))
             await connection.RunAsync([new(Create)], cancellationToken);
-        return await connection.RunAsync([Sql.Of(Insert, name, checksum, term.Token, term.Candidate.NodeId)], cancellationToken) is true;
+        return await connection.RunAsync([Sql.Command(Insert, name, checksum, term.Token, term.Candidate.NodeId)], cancellationToken) is true;
     }
 
     public static Task RemoveAllAsync(NpgsqlConnection connection, string prefix, CancellationToken cancellationToken) =>
-        connection.RunAsync([Sql.Of("DELETE FROM applied_migrations WHERE starts_with(file, $1)", prefix)], cancellationToken);
+        connection.RunAsync([Sql.Command("DELETE FROM applied_migrations WHERE starts_with(file, $1)", prefix)], cancellationToken);
 
     private static async Task<bool> ExistsAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         await connection.RunAsync([new("SELECT to_regclass('applied_migrations') IS NOT NULL")], cancellationToken) is true;

@@ -23,14 +23,14 @@ internal static class MigrationSessions
     /// <param name="isLocal">Whether the label ends with the transaction.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public static Task LabelAsync(NpgsqlConnection connection, Term term, bool isLocal, CancellationToken cancellationToken) =>
-        connection.RunAsync([Sql.Of("SELECT set_config('application_name', $1 || $2, $3)", PrefixOf(term), term.Token, isLocal)], cancellationToken);
+        connection.RunAsync([Sql.Command("SELECT set_config('application_name', $1 || $2, $3)", PrefixOf(term), term.Token, isLocal)], cancellationToken);
 
     public static async Task TerminateOlderAsync(NpgsqlDataSource database, Term term, CancellationToken cancellationToken)
     {
         try
         {
             await using var connection = await database.OpenConnectionAsync(cancellationToken);
-            await connection.RunAsync([Sql.Of(Terminate, PrefixOf(term), term.Token)], cancellationToken);
+            await connection.RunAsync([Sql.Command(Terminate, PrefixOf(term), term.Token)], cancellationToken);
         }
         catch (PostgresException refused) when (refused.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {

@@ -11,7 +11,7 @@ namespace AspireElection.Jobs;
 /// statement or an explicit transaction in the file) is recorded when it succeeds, and a retry resumes after the last
 /// recorded step.
 /// </summary>
-internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDataSource database, Term term, TimeSpan lease)
+internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDataSource database, Term term, TimeSpan leaseDuration)
 {
     // A blocking wait for the lock would hold a snapshot, and CREATE INDEX CONCURRENTLY in the other session would wait
     // for that snapshot.
@@ -39,13 +39,13 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
         // The file's lock and settings last as long as the session, so no other client may get that session.
         var errors = new PostgresErrors(database.ConnectionString);
         using var connections = new StoreConnections(database, errors, BootClock.Instance) { BehindSessionPooler = true };
-        await using var session = await connections.OpenSessionAsync(lease, CommandTimeout, cancellationToken);
+        await using var session = await connections.OpenSessionAsync(leaseDuration, CommandTimeout, cancellationToken);
         var connection = session.Connection;
         if (await new PoolerCheck(connections, errors).FindExclusiveBackendAsync(connection, cancellationToken) is null)
             throw new InvalidOperationException($"{File} runs outside a transaction and needs one server session, but the pooler shares sessions between clients. Connect to the server directly, or through a pool in session mode.");
-        await LimitSilenceAsync(connection, cancellationToken);
+        await SetIdleTimeoutsAsync(connection, cancellationToken);
         await MigrationSessions.LabelAsync(connection, term, isLocal: false, cancellationToken);
-        if (await connection.RunAsync([Sql.Of(Lock, File)], cancellationToken) is not true)
+        if (await connection.RunAsync([Sql.Command(Lock, File)], cancellationToken) is not true)
             throw new InvalidOperationException($"{File}: an earlier attempt is still running in the database. The file is retried when that has ended; no action is needed.");
         var applied = await AppliedMigrations.ReadAsync(database, cancellationToken);
         if (!applied.ContainsKey(File))
@@ -54,7 +54,7 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
 
     private async Task RunStepsAsync(NpgsqlConnection connection, Dictionary<string, string> applied, CancellationToken cancellationToken)
     {
-        var session = new ScriptSession(connection, lease);
+        var session = new ScriptSession(connection, leaseDuration);
         Dictionary<string, int> occurrences = [];
         // A stale term is refused here, and again when each step is recorded.
         await FencedAsync(_ => Task.CompletedTask, cancellationToken);
@@ -69,9 +69,9 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
             foreach (var statement in step)
                 await session.RunAloneAsync(statement, cancellationToken);
             // The step has taken effect, so it is recorded even during a shutdown.
-            using var limit = new CancellationTokenSource(lease, BootClock.Instance);
+            using var limit = new CancellationTokenSource(leaseDuration, BootClock.Instance);
             await FencedAsync(fenced => AppliedMigrations.TryAddAsync(fenced, name, checksum, term, limit.Token), limit.Token);
-            await LimitSilenceAsync(connection, cancellationToken);
+            await SetIdleTimeoutsAsync(connection, cancellationToken);
         }
 
         await FencedAsync(
@@ -91,7 +91,7 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
     private static async Task DropInvalidIndexAsync(NpgsqlConnection connection, ScriptSession session, SqlStatement statement, CancellationToken cancellationToken)
     {
         if (ConcurrentIndex().Match(statement.Text) is { Success: true, Groups: var names }
-            && await connection.RunAsync([Sql.Of(FindInvalidIndex, names["index"].Value, names["table"].Value)], cancellationToken) is string invalid)
+            && await connection.RunAsync([Sql.Command(FindInvalidIndex, names["index"].Value, names["table"].Value)], cancellationToken) is string invalid)
             await session.SendAsync([new($"DROP INDEX CONCURRENTLY {invalid}")], cancellationToken);
     }
 
@@ -114,13 +114,13 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
     /// <summary>
     /// Sets idle timeouts, so that the server ends the session of a frozen process and releases its lock.
     /// </summary>
-    private async Task LimitSilenceAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
-        await connection.RunAsync([Sql.Of(Timeouts, Sql.Milliseconds(lease * 3))], cancellationToken);
+    private async Task SetIdleTimeoutsAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        await connection.RunAsync([Sql.Command(Timeouts, Sql.Milliseconds(leaseDuration * 3))], cancellationToken);
 
     /// <summary>Runs a fenced write on a second connection, which the file's settings do not affect.</summary>
     private async Task FencedAsync(Func<NpgsqlConnection, Task> write, CancellationToken cancellationToken)
     {
-        await using var fenced = await PostgresFencedTransaction.BeginAsync(database, term, lease, cancellationToken);
+        await using var fenced = await PostgresFencedTransaction.BeginAsync(database, term, leaseDuration, cancellationToken);
         await write(fenced.Connection);
         await fenced.CommitAsync(cancellationToken);
     }

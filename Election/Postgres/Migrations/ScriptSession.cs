@@ -5,8 +5,8 @@ namespace AspireElection.Jobs;
 
 /// <summary>Sends the statements of a file over one connection.</summary>
 /// <param name="connection">An open connection.</param>
-/// <param name="lease">How long a transaction may be idle before the server aborts it.</param>
-internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan lease)
+/// <param name="leaseDuration">How long a transaction may be idle before the server aborts it.</param>
+internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseDuration)
 {
     private const int BatchSize = 500;
 
@@ -31,7 +31,7 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan lease)
         async Task FlushAsync()
         {
             // pg_dump output disables this timeout, without which a frozen process would hold its locks forever.
-            batch.Add(Sql.Of("SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', $1, true)", Sql.Milliseconds(lease)));
+            batch.Add(Sql.Command("SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', $1, true)", Sql.Milliseconds(leaseDuration)));
             await SendAsync([.. batch], cancellationToken);
             batch.Clear();
         }

@@ -11,9 +11,9 @@ namespace AspireElection.Jobs;
 /// <param name="election">The name of the election, for the log.</param>
 /// <param name="findDatabase">Resolves the data source. Null if the host has no database.</param>
 /// <param name="files">The files, in the order in which they are applied.</param>
-/// <param name="lease">The election's lease duration.</param>
+/// <param name="leaseDuration">The election's lease duration.</param>
 /// <param name="logger">The election's logger.</param>
-internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? findDatabase, IReadOnlyList<SqlMigration> files, TimeSpan lease, ILogger logger) : IMigrationStep
+internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? findDatabase, IReadOnlyList<SqlMigration> files, TimeSpan leaseDuration, ILogger logger) : IMigrationStep
 {
     private const string UnsafeNewEnumValue = "55P04";
 
@@ -61,7 +61,7 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
             {
                 await (script.IsTransactional
                     ? ApplyAsync(script, context.Term, cancellationToken)
-                    : new NonTransactionalScript(script, Database, context.Term, lease).ApplyAsync(cancellationToken));
+                    : new NonTransactionalScript(script, Database, context.Term, leaseDuration).ApplyAsync(cancellationToken));
             }
             catch (PostgresException refused)
             {
@@ -108,13 +108,13 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
 
     private async Task ApplyAsync(SqlScript script, Term term, CancellationToken cancellationToken)
     {
-        await using var fenced = await PostgresFencedTransaction.BeginAsync(Database, term, lease, cancellationToken);
+        await using var fenced = await PostgresFencedTransaction.BeginAsync(Database, term, leaseDuration, cancellationToken);
         await MigrationSessions.LabelAsync(fenced.Connection, term, isLocal: true, cancellationToken);
         // The row is inserted first, before the file can change the search path or the role. Its primary key also
         // excludes a leader of an earlier release, which migrates under a different lease.
         if (!await AppliedMigrations.TryAddAsync(fenced.Connection, script.Migration.File, script.Migration.Checksum, term, cancellationToken))
             return;
-        await new ScriptSession(fenced.Connection, lease).RunInTransactionAsync(script.Statements, cancellationToken);
+        await new ScriptSession(fenced.Connection, leaseDuration).RunInTransactionAsync(script.Statements, cancellationToken);
         await fenced.CommitAsync(cancellationToken);
         // A pool that does not reset connections keeps temporary tables, and relies on settings from its connection
         // initializer, which were just reset.

@@ -38,7 +38,7 @@ public static class SqlMigrationsExtensions
         ArgumentNullException.ThrowIfNull(files);
         var name = election.Election;
         return election.AddMigrationStep(services => new SqlMigrationStep(
-            name, FindDatabase(services, name), files(services), CandidateFactory.OptionsOf(services, name).LeaseDuration, CandidateFactory.LoggerOf(services)));
+            name, FindDatabase(services, name), files(services), CandidateFactory.GetOptions(services, name).LeaseDuration, CandidateFactory.CreateLogger(services)));
     }
 
     /// <summary>

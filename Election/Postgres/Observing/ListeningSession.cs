@@ -10,36 +10,36 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal interface IListeningSession : IAsyncDisposable
 {
-    Task OpenAsync(Action<string> changed, Action<string> free, CancellationToken cancellationToken);
+    Task OpenAsync(Action<string> onChanged, Action<string> onReleased, CancellationToken cancellationToken);
 
-    Task<List<SeenSeat>> LookAsync(List<string> elections, CancellationToken cancellationToken);
+    Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="DedicatedSession.IdleAsync"/>
-    Task<Exception?> IdleAsync(Wake wake, long until);
+    Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until);
 }
 
 internal sealed class ListeningSession(StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, TimeProvider clock)
     : IListeningSession
 {
     /// <summary>Notifies all observers that the leases of the given elections have changed.</summary>
-    public const string Tell = $"SELECT count(pg_notify('{Channel}', e)::text) FROM unnest($1::text[]) AS e";
+    public const string NotifyChanged = $"SELECT count(pg_notify('{Channel}', e)::text) FROM unnest($1::text[]) AS e";
 
     /// <summary>
     /// Notifies waiting candidates that the given leases were released, for when no lock release wakes them.
     /// </summary>
-    public const string TellFree = $"SELECT count(pg_notify('{FreeChannel}', e)::text) FROM unnest($1::text[]) AS e";
+    public const string NotifyReleased = $"SELECT count(pg_notify('{ReleasedChannel}', e)::text) FROM unnest($1::text[]) AS e";
 
     private const string Channel = "aspire_election";
-    private const string FreeChannel = "aspire_election_free";
+    private const string ReleasedChannel = "aspire_election_free";
 
     private DedicatedSession? _session;
 
-    /// <summary>Sends <see cref="Tell"/> or <see cref="TellFree"/>.</summary>
-    public static async Task TellAsync(NpgsqlConnection connection, string how, IEnumerable<string> elections, CancellationToken cancellationToken)
+    /// <summary>Sends <see cref="NotifyChanged"/> or <see cref="NotifyReleased"/>.</summary>
+    public static async Task NotifyAsync(NpgsqlConnection connection, string statement, IEnumerable<string> elections, CancellationToken cancellationToken)
     {
         try
         {
-            await connection.RunAsync([Sql.Of(how, elections.Column(e => e))], cancellationToken);
+            await connection.RunAsync([Sql.Command(statement, elections.Column(e => e))], cancellationToken);
         }
         catch (PostgresException) when (connection.State == ConnectionState.Open)
         {
@@ -47,17 +47,17 @@ internal sealed class ListeningSession(StoreConnections connections, PoolerCheck
         }
     }
 
-    public async Task OpenAsync(Action<string> changed, Action<string> free, CancellationToken cancellationToken)
+    public async Task OpenAsync(Action<string> onChanged, Action<string> onReleased, CancellationToken cancellationToken)
     {
-        _session = await connections.OpenSessionAsync(WaitStatement.Longest, RequestBound.Longest, cancellationToken);
-        _session.Connection.Notification += (_, e) => (e.Channel == Channel ? changed : free)(e.Payload);
-        await _session.RunAsync(() => ListenAsync(_session.Connection, cancellationToken), expected: PrimaryLocator.LongestPatience);
+        _session = await connections.OpenSessionAsync(WaitStatement.MaxDuration, RequestTimeout.Max, cancellationToken);
+        _session.Connection.Notification += (_, e) => (e.Channel == Channel ? onChanged : onReleased)(e.Payload);
+        await _session.RunAsync(() => ListenAsync(_session.Connection, cancellationToken), expected: PrimaryLocator.DefaultProbeDelay);
     }
 
-    public Task<List<SeenSeat>> LookAsync(List<string> elections, CancellationToken cancellationToken) => _session!.QueryAsync(
-        () => schema.QueryAsync(_session.Connection, [SeatQuery.Of(elections)], row => SeatQuery.Read(row, clock), cancellationToken));
+    public Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken) => _session!.QueryAsync(
+        () => schema.QueryAsync(_session.Connection, [LeaseQuery.Create(elections)], row => LeaseQuery.Read(row, clock), cancellationToken));
 
-    public Task<Exception?> IdleAsync(Wake wake, long until) => _session!.IdleAsync(wake, until);
+    public Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until) => _session!.IdleAsync(wakeSignal, until);
 
     public ValueTask DisposeAsync() => _session?.DisposeAsync() ?? default;
 
@@ -68,7 +68,7 @@ internal sealed class ListeningSession(StoreConnections connections, PoolerCheck
         {
             await TableLocation.ApplyAsync(connection, connections, cancellationToken);
             await connection.RunAsync(
-                [new($"SET application_name = '{SessionSettings.Name} observer'"), new("SET idle_session_timeout = 0"), new($"LISTEN {Channel}"), new($"LISTEN {FreeChannel}")],
+                [new($"SET application_name = '{SessionSettings.Name} observer'"), new("SET idle_session_timeout = 0"), new($"LISTEN {Channel}"), new($"LISTEN {ReleasedChannel}")],
                 cancellationToken);
         }
 

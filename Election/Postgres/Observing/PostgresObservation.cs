@@ -7,54 +7,54 @@ namespace AspireElection.Stores.Postgres;
 /// Shares one listening session among all observers of a store. Lease changes arrive through NOTIFY. A fallback poll
 /// detects a leader whose session ended without a successor.
 /// </summary>
-internal sealed class PostgresObservation(Func<IListeningSession> newSession, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
+internal sealed class PostgresObservation(Func<IListeningSession> createSession, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
 {
-    private static readonly TimeSpan LongestPoll = WaitStatement.Longest;
-    private static readonly TimeSpan ShortestPoll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxPollInterval = WaitStatement.MaxDuration;
+    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, Watch> _watches = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _asked = new(StringComparer.Ordinal);
-    private readonly Wake _wake = new(clock, TimeSpan.FromSeconds(1));
+    private readonly HashSet<string> _pendingReads = new(StringComparer.Ordinal);
+    private readonly WakeSignal _wakeSignal = new(clock, TimeSpan.FromSeconds(1));
     private readonly CancellationTokenSource _closing = new();
-    private Action<string>? _free;
+    private Action<string>? _onReleased;
     private Task? _listening;
 
-    public ISeatWatch WatchOf(ObservedSeat seat) => new Watch(this, seat);
+    public ILeaseWatch CreateWatch(ObservedLease lease) => new Watch(this, lease);
 
     /// <summary>
     /// Reports a lease that a waiting session has read. That session reads it again soon, so the next poll is skipped.
     /// </summary>
-    public void Told(SeenSeat seen)
+    public void Report(LeaseSnapshot snapshot)
     {
-        if (seen.Sighting.Leader is null || seen.Lease < LongestPoll || !_watches.TryGetValue(seen.Election, out var watch))
+        if (snapshot.Sighting.Leader is null || snapshot.LeaseDuration < MaxPollInterval || !_watches.TryGetValue(snapshot.Election, out var watch))
             return;
-        watch.ToldUntil = clock.After(LongestPoll * 1.2);
-        watch.See(seen.Sighting);
+        watch.SkipPollUntil = clock.After(MaxPollInterval * 1.2);
+        watch.Update(snapshot.Sighting);
     }
 
     /// <summary>
-    /// Registers <paramref name="free"/> to be called with each election whose lease is
+    /// Registers <paramref name="onReleased"/> to be called with each election whose lease is
     /// released. Notifications can be lost.
     /// </summary>
-    public void Listen(Action<string> free) => Change(() => _free = _free - free + free);
+    public void Listen(Action<string> onReleased) => UpdateAndListen(() => _onReleased = _onReleased - onReleased + onReleased);
 
     public async ValueTask DisposeAsync()
     {
         // The cancellation is not awaited and the wait for the loop is bounded, because canceling a statement needs a
         // response from the server, which may be unresponsive.
         _ = _closing.CancelAsync();
-        _wake.Set();
-        await (_listening ?? Task.CompletedTask).WaitAsync(SeatKeeper.CloseLimit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _wakeSignal.Set();
+        await (_listening ?? Task.CompletedTask).WaitAsync(LeaseKeeper.CloseTimeout, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         EndAll(new ObjectDisposedException(nameof(PostgresStore)));
     }
 
-    private void Change(Action change)
+    private void UpdateAndListen(Action change)
     {
         lock (_gate)
         {
             change();
-            _listening ??= Apart.Start(() => threads.Start(ListenAsync));
+            _listening ??= DetachedTask.Start(() => threads.Start(ListenAsync));
         }
     }
 
@@ -63,38 +63,38 @@ internal sealed class PostgresObservation(Func<IListeningSession> newSession, Po
         var closing = _closing.Token;
         try
         {
-            await using var session = newSession();
-            await session.OpenAsync(Ask, election => _free?.Invoke(election), closing);
+            await using var session = createSession();
+            await session.OpenAsync(RequestRead, election => _onReleased?.Invoke(election), closing);
             var pollAt = long.MaxValue;
-            while (Wanted(ref pollAt) is { } elections)
+            while (GetDueElections(ref pollAt) is { } elections)
             {
                 closing.ThrowIfCancellationRequested();
                 if (elections.Count > 0)
-                    pollAt = Math.Min(pollAt, clock.After(See(await session.LookAsync(elections, closing))));
-                else if (await session.IdleAsync(_wake, pollAt) is { } end)
+                    pollAt = Math.Min(pollAt, clock.After(Publish(await session.ReadLeasesAsync(elections, closing))));
+                else if (await session.IdleAsync(_wakeSignal, pollAt) is { } end)
                     throw end;
             }
         }
         catch (Exception exception)
         {
-            EndAll(closing.IsCancellationRequested ? new ObjectDisposedException(nameof(PostgresStore)) : errors.ForPeople(exception));
+            EndAll(closing.IsCancellationRequested ? new ObjectDisposedException(nameof(PostgresStore)) : errors.Translate(exception));
         }
     }
 
-    private void Ask(string election)
+    private void RequestRead(string election)
     {
         lock (_gate)
-            _asked.Add(election);
+            _pendingReads.Add(election);
     }
 
     /// <summary>
     /// Returns the elections to read now, or null if the session is no longer needed and should close.
     /// </summary>
-    private List<string>? Wanted(ref long pollAt)
+    private List<string>? GetDueElections(ref long pollAt)
     {
         lock (_gate)
         {
-            if (_watches.IsEmpty && _free is null)
+            if (_watches.IsEmpty && _onReleased is null)
             {
                 _listening = null;
                 return null;
@@ -103,22 +103,22 @@ internal sealed class PostgresObservation(Func<IListeningSession> newSession, Po
             var now = clock.GetTimestamp();
             if (pollAt <= now)
             {
-                _asked.UnionWith(_watches.Where(w => w.Value.ToldUntil <= now).Select(w => w.Key));
-                pollAt = _watches.Select(w => w.Value.ToldUntil).Where(until => until > now).Append(long.MaxValue).Min();
+                _pendingReads.UnionWith(_watches.Where(w => w.Value.SkipPollUntil <= now).Select(w => w.Key));
+                pollAt = _watches.Select(w => w.Value.SkipPollUntil).Where(until => until > now).Append(long.MaxValue).Min();
             }
 
-            List<string> wanted = [.. _asked.Where(_watches.ContainsKey)];
-            _asked.Clear();
-            return wanted;
+            List<string> due = [.. _pendingReads.Where(_watches.ContainsKey)];
+            _pendingReads.Clear();
+            return due;
         }
     }
 
     /// <summary>Notifies the observers and returns the delay until the next poll.</summary>
-    private TimeSpan See(List<SeenSeat> seats)
+    private TimeSpan Publish(List<LeaseSnapshot> snapshots)
     {
-        foreach (var seen in seats)
-            _watches.GetValueOrDefault(seen.Election)?.See(seen.Sighting);
-        return TimeSpan.FromTicks(Math.Clamp(seats.Min(s => s.Lease / 2 ?? LongestPoll).Ticks, ShortestPoll.Ticks, LongestPoll.Ticks));
+        foreach (var snapshot in snapshots)
+            _watches.GetValueOrDefault(snapshot.Election)?.Update(snapshot.Sighting);
+        return TimeSpan.FromTicks(Math.Clamp(snapshots.Min(s => s.LeaseDuration / 2 ?? MaxPollInterval).Ticks, MinPollInterval.Ticks, MaxPollInterval.Ticks));
     }
 
     private void EndAll(Exception reason)
@@ -130,37 +130,37 @@ internal sealed class PostgresObservation(Func<IListeningSession> newSession, Po
             _watches.Clear();
         }
 
-        ended.ForEach(w => w.Seat.End(reason));
+        ended.ForEach(w => w.Lease.Complete(reason));
     }
 
-    private sealed class Watch(PostgresObservation all, ObservedSeat seat) : ISeatWatch
+    private sealed class Watch(PostgresObservation owner, ObservedLease lease) : ILeaseWatch
     {
-        public ObservedSeat Seat => seat;
+        public ObservedLease Lease => lease;
 
         public Sighting? Newest { get; private set; }
 
-        public long ToldUntil { get; set; }
+        public long SkipPollUntil { get; set; }
 
-        public void Begin() => all.Change(() =>
+        public void Start() => owner.UpdateAndListen(() =>
         {
-            all._watches[seat.Election] = this;
-            all._asked.Add(seat.Election);
-            all._wake.Set();
+            owner._watches[lease.Election] = this;
+            owner._pendingReads.Add(lease.Election);
+            owner._wakeSignal.Set();
         });
 
-        public void End()
+        public void Stop()
         {
-            if (all._watches.TryRemove(KeyValuePair.Create(seat.Election, this)) && all._watches.IsEmpty)
-                all._wake.Set();
+            if (owner._watches.TryRemove(KeyValuePair.Create(lease.Election, this)) && owner._watches.IsEmpty)
+                owner._wakeSignal.Set();
         }
 
-        public void See(Sighting sighting)
+        public void Update(Sighting sighting)
         {
             // A free lease has no expiry that could have changed, so there is nothing to report.
             if (sighting.Leader is null && Newest is { Leader: null } last && last.Released == sighting.Released)
                 return;
             Newest = sighting;
-            seat.Tell();
+            lease.Publish();
         }
     }
 }

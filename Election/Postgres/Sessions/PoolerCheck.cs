@@ -10,8 +10,8 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
     /// <summary>
     /// The first check uses many connections, because a load balancer may send most of them to other pooler instances.
     /// </summary>
-    private const int ConnectionsAtFirst = 24;
-    private const int ConnectionsLater = 1;
+    private const int FirstCheckConnections = 24;
+    private const int RecheckConnections = 1;
     private const int Rounds = 24;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -31,7 +31,7 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
             : null;
     }
 
-    public StoreUnavailableException Refusal() => errors.Unsuitable(connections.BehindSessionPooler
+    public StoreUnavailableException CreateException() => errors.Unsuitable(connections.BehindSessionPooler
         ? "the pooler shares server sessions between clients, so it cannot hold a lock for one of them; " +
             "connect to the server directly, or set pool_mode to session and keep its server_reset_query"
         : "the connection goes through a pooler; connect to the server directly, " +
@@ -47,7 +47,7 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
     /// </summary>
     private async Task<bool> KeepsBackendAsync(NpgsqlConnection connection, int backend, CancellationToken cancellationToken)
     {
-        var count = _hasPassed ? ConnectionsLater : ConnectionsAtFirst;
+        var count = _hasPassed ? RecheckConnections : FirstCheckConnections;
         for (var opened = 0; opened < count; opened++)
         {
             await using var other = await connections.OpenSessionAsync(Timeout, Timeout, cancellationToken);

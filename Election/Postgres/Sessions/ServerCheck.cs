@@ -6,15 +6,15 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>Checks the version and reads the identity of a lease session's server.</summary>
 internal static class ServerCheck
 {
-    private const int OldestServer = 14;
+    private const int MinServerVersion = 14;
 
     /// <summary>
     /// Rejects servers without <c>idle_session_timeout</c>, on which a frozen leader would keep its lease forever.
     /// </summary>
     public static void ThrowIfTooOld(NpgsqlConnection connection, PostgresErrors errors)
     {
-        if (connection.PostgreSqlVersion.Major < OldestServer)
-            throw errors.Unsuitable($"it is version {connection.PostgreSqlVersion}; upgrade to version {OldestServer} or later");
+        if (connection.PostgreSqlVersion.Major < MinServerVersion)
+            throw errors.Unsuitable($"it is version {connection.PostgreSqlVersion}; upgrade to version {MinServerVersion} or later");
     }
 
     /// <summary>Returns the server's start time and timeline, which change with a restart or a promotion.</summary>

@@ -21,10 +21,10 @@ internal static class SessionSettings
         """;
 
     /// <summary>
-    /// Creates the settings for a new session. <see cref="TakeStatement"/> sets the idle timeout
+    /// Creates the settings for a new session. <see cref="AcquireStatement"/> sets the idle timeout
     /// to the lease duration when the session acquires a lease.
     /// </summary>
-    public static NpgsqlBatchCommand Of(Candidacy first) => Set(
+    public static NpgsqlBatchCommand CreateInitial(Candidacy first) => Set(
         ("application_name", string.Create(CultureInfo.InvariantCulture, $"{Name} {first.Priority} {first.Id.NodeId}")),
         ("idle_session_timeout", "0"),
         // Lock waits must be short, because the session cannot renew any lease while a statement is blocked.
@@ -49,10 +49,10 @@ internal static class SessionSettings
     /// Creates TCP settings that keep the operating system from closing the session before the lease expires, while its
     /// leaders are still within their trust windows.
     /// </summary>
-    public static NpgsqlBatchCommand BearingSilence(TimeSpan lease) => Set(
-        ("tcp_keepalives_idle", $"{Sql.Seconds(lease)}"),
-        ("tcp_keepalives_interval", $"{Sql.Seconds(lease)}"),
-        ("tcp_user_timeout", Sql.Milliseconds(lease + TimeSpan.FromSeconds(1))));
+    public static NpgsqlBatchCommand CreateTcpTimeouts(TimeSpan leaseDuration) => Set(
+        ("tcp_keepalives_idle", $"{Sql.Seconds(leaseDuration)}"),
+        ("tcp_keepalives_interval", $"{Sql.Seconds(leaseDuration)}"),
+        ("tcp_user_timeout", Sql.Milliseconds(leaseDuration + TimeSpan.FromSeconds(1))));
 
-    private static NpgsqlBatchCommand Set(params (string Name, string Value)[] all) => Sql.Of(Text, all.Column(s => s.Name), all.Column(s => s.Value));
+    private static NpgsqlBatchCommand Set(params (string Name, string Value)[] all) => Sql.Command(Text, all.Column(s => s.Name), all.Column(s => s.Value));
 }

@@ -22,10 +22,10 @@ internal static class TableLocation
             await connection.RunAsync([PostgresSchema.SearchPath(schema, isLocal: false)], cancellationToken);
         if (!connections.HasInitializer)
             return;
-        var ofInitializer = await connection.RunAsync([new(InUse)], cancellationToken) as long?;
+        var initializerTable = await connection.RunAsync([new(InUse)], cancellationToken) as long?;
         NpgsqlBatchCommand[] reset = connections.Schema is null ? [new("RESET ROLE"), new("RESET search_path")] : [new("RESET ROLE")];
-        var ofLogin = await connection.RunAsync([new("BEGIN"), .. reset, new(InUse)], cancellationToken) as long?;
-        if (ofLogin is not null && ofInitializer is not null && ofLogin != ofInitializer)
+        var loginTable = await connection.RunAsync([new("BEGIN"), .. reset, new(InUse)], cancellationToken) as long?;
+        if (loginTable is not null && initializerTable is not null && loginTable != initializerTable)
         {
             throw new UnsuitableServerException(
                 "both the login's search path and the connection initializer's have election tables in use; " +
@@ -33,6 +33,6 @@ internal static class TableLocation
         }
 
         // Rolling back restores what the initializer set.
-        await connection.RunAsync([new(ofLogin is not null && ofInitializer is null ? "COMMIT" : "ROLLBACK")], cancellationToken);
+        await connection.RunAsync([new(loginTable is not null && initializerTable is null ? "COMMIT" : "ROLLBACK")], cancellationToken);
     }
 }

@@ -8,10 +8,10 @@ namespace AspireElection.Stores.Postgres;
 /// lease query are sent in the same batch, so an idle follower needs no other round trip.
 /// </summary>
 internal sealed class WaitStatement(
-    NpgsqlConnection connection, TimeSpan limit, StandingMembers members, PostgresObservation observation, TimeProvider clock)
+    NpgsqlConnection connection, TimeSpan limit, PiggybackedHeartbeats piggybacked, PostgresObservation observation, TimeProvider clock)
 {
     /// <summary>The maximum duration of one wait, because a blocked statement holds back vacuum.</summary>
-    public static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(10);
 
     // The lock is shared, so that all waiters wake together. It ends with the transaction, so it needs no release.
     private const string Text = """
@@ -20,31 +20,31 @@ internal sealed class WaitStatement(
             WHERE election = ANY ($2) AND lock_key = $1 AND token <> released_token)
         """;
 
-    private bool _alongFailed;
+    private bool _piggybackFailed;
 
     /// <summary>How long one statement waits.</summary>
     public TimeSpan Limit => limit;
 
-    /// <inheritdoc cref="ISeatSession.WaitAsync"/>
+    /// <inheritdoc cref="ILeaseSession.WaitAsync"/>
     public async Task<bool> RunAsync(long holder, IReadOnlyList<Candidacy> waiting, CancellationToken cancellationToken)
     {
-        var wait = Sql.Of(Text, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit));
+        var wait = Sql.Command(Text, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit));
         // With a shorter lease duration, the waits are too far apart to carry the heartbeats.
-        var self = !_alongFailed && waiting is [var one] && one.LeaseDuration >= Longest ? members.Of(one) : null;
-        _alongFailed = false;
+        var self = !_piggybackFailed && waiting is [var candidacy] && candidacy.LeaseDuration >= MaxDuration ? piggybacked.GetPending(candidacy) : null;
+        _piggybackFailed = false;
         // The statements run in separate transactions, so that no row stays locked during the wait.
-        await using var batch = connection.Batch(self is null ? [wait] : [.. PostgresMembership.BeforeWait(self), SeatQuery.Of([self.Election]), wait], apart: true);
-        batch.Timeout = Sql.Seconds(limit + Longest / 2);
+        await using var batch = connection.Batch(self is null ? [wait] : [.. PostgresMembership.CreateCommandsBeforeWait(self), LeaseQuery.Create([self.Election]), wait], separateTransactions: true);
+        batch.Timeout = Sql.Seconds(limit + MaxDuration / 2);
         try
         {
             await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
             if (self is null)
                 return true;
-            var all = await reader.RowsAsync(PostgresMembership.Read, cancellationToken);
+            var all = await reader.ReadRowsAsync(PostgresMembership.Read, cancellationToken);
             if (batch.BatchCommands[0].RecordsAffected > 0)
-                members.Heard(self, all.Ranked());
+                piggybacked.RecordResponse(self, all.Ranked());
             await reader.NextResultAsync(cancellationToken);
-            (await reader.RowsAsync(row => SeatQuery.Read(row, clock), cancellationToken)).ForEach(observation.Told);
+            (await reader.ReadRowsAsync(row => LeaseQuery.Read(row, clock), cancellationToken)).ForEach(observation.Report);
             await reader.NextResultAsync(cancellationToken);
             return true;
         }
@@ -56,7 +56,7 @@ internal sealed class WaitStatement(
         {
             // A piggybacked statement failed, and the holder may still have ended. Returning true makes the caller
             // check the lease, and the next wait is sent alone.
-            return _alongFailed = true;
+            return _piggybackFailed = true;
         }
     }
 }

@@ -4,19 +4,19 @@ namespace AspireElection.Stores.Quorum.Protocol;
 internal sealed class Campaign(long number, IReadOnlyCollection<string> eligible)
 {
     private readonly HashSet<string> _granted = [];
-    private readonly HashSet<string> _answered = [];
+    private readonly HashSet<string> _responded = [];
 
     public long Number => number;
 
     /// <summary>The number of voters that responded, including the candidate itself.</summary>
-    public int Answered => _answered.Count;
+    public int ResponseCount => _responded.Count;
 
     /// <summary>Records a response. Returns true if it grants the vote and a majority has now done so.</summary>
-    public bool Count(string from, bool granted)
+    public bool RecordVote(string from, bool granted)
     {
         if (!eligible.Contains(from))
             return false;
-        _answered.Add(from);
+        _responded.Add(from);
         if (granted)
             _granted.Add(from);
         return granted && _granted.Count > eligible.Count / 2;

@@ -20,24 +20,24 @@ internal sealed class Eligibility
     /// <summary>The index of the entry that created the current configuration; 0 for the initial one.</summary>
     public long ChangedAt => _changes[^1].Index;
 
-    public bool Has(string peer) => _changes[^1].Peers.Contains(peer);
+    public bool Contains(string peer) => _changes[^1].Peers.Contains(peer);
 
     public IReadOnlyList<string> At(long index) => [.. _changes.FindLast(c => c.Index <= index).Peers];
 
-    public void Appended(LogEntry entry)
+    public void OnAppended(LogEntry entry)
     {
         if (entry.Kind == EntryKind.Eligible)
             _changes.Add((entry.Index, new SortedSet<string>(Current, StringComparer.Ordinal) { Encoding.UTF8.GetString(entry.Data) }));
     }
 
-    public void CutFrom(long index)
+    public void TruncateFrom(long index)
     {
         while (_changes.Count > 1 && _changes[^1].Index >= index)
             _changes.RemoveAt(_changes.Count - 1);
     }
 
     /// <summary>Resets the configuration to that of a snapshot, which replaces all earlier entries.</summary>
-    public void StartOver(IEnumerable<string> eligible)
+    public void Reset(IEnumerable<string> eligible)
     {
         _changes.Clear();
         _changes.Add((0, new SortedSet<string>(eligible, StringComparer.Ordinal)));

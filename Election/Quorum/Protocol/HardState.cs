@@ -23,5 +23,5 @@ internal sealed record RestoredState(HardState? HardState, Snapshot? Snapshot, I
     /// Whether the persisted state was corrupt, so that the peer may have lost votes, lease promises and acknowledged
     /// entries. It may not vote until a leader has brought it up to date.
     /// </summary>
-    public bool Forgotten { get; init; }
+    public bool HasLostState { get; init; }
 }

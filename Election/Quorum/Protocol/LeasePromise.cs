@@ -10,11 +10,11 @@ internal sealed class LeasePromise
     /// Restores the promise after a restart. Its recipient and start time are not persisted, so the peer honors the
     /// longest duration from now on, as if promised to any leader up to its current term.
     /// </summary>
-    public LeasePromise(long term, TimeSpan longest, TimeSpan now)
+    public LeasePromise(long term, TimeSpan maxDuration, TimeSpan now)
     {
         Term = term;
-        Longest = longest;
-        Until = longest > TimeSpan.Zero ? now + longest : TimeSpan.MinValue;
+        MaxDuration = maxDuration;
+        Until = maxDuration > TimeSpan.Zero ? now + maxDuration : TimeSpan.MinValue;
     }
 
     /// <summary>The latest term for which a promise may have been made.</summary>
@@ -23,36 +23,36 @@ internal sealed class LeasePromise
     /// <summary>
     /// The longest lease duration that may still be active. It is persisted before the promise is sent.
     /// </summary>
-    public TimeSpan Longest { get; private set; }
+    public TimeSpan MaxDuration { get; private set; }
 
     public TimeSpan Until { get; private set; }
 
     /// <summary>The latest term known to have been released; negative if there is none.</summary>
-    public long Released { get; private set; } = -1;
+    public long ReleasedTerm { get; private set; } = -1;
 
-    public bool HoldsAt(TimeSpan now) => now < Until;
+    public bool IsActiveAt(TimeSpan now) => now < Until;
 
     /// <summary>
     /// Makes or extends the promise. Returns false if no lease is requested or the term was released, so that a delayed
     /// heartbeat cannot revive it.
     /// </summary>
-    public bool Keep(TimeSpan now, long term, TimeSpan lease)
+    public bool TryExtend(TimeSpan now, long term, TimeSpan leaseDuration)
     {
-        if (term <= Released || lease <= TimeSpan.Zero)
+        if (term <= ReleasedTerm || leaseDuration <= TimeSpan.Zero)
             return false;
-        var until = now + lease;
+        var until = now + leaseDuration;
         if (term > Term)
         {
             // The leader of a later term waited for all earlier leases to expire, so a longer earlier promise can be
             // dropped.
             Term = term;
-            Longest = lease;
+            MaxDuration = leaseDuration;
             Until = until;
             return true;
         }
 
         // A reordered heartbeat, or one with a shorter lease duration, never shortens the promise.
-        Longest = lease > Longest ? lease : Longest;
+        MaxDuration = leaseDuration > MaxDuration ? leaseDuration : MaxDuration;
         Until = until > Until ? until : Until;
         return true;
     }
@@ -63,12 +63,12 @@ internal sealed class LeasePromise
     /// </summary>
     public bool Release(long term)
     {
-        if (term <= Released)
+        if (term <= ReleasedTerm)
             return false;
-        Released = term;
+        ReleasedTerm = term;
         if (Term <= term)
         {
-            Longest = TimeSpan.Zero;
+            MaxDuration = TimeSpan.Zero;
             Until = TimeSpan.MinValue;
         }
 

@@ -13,12 +13,12 @@ internal sealed class Outbox
     public List<RaftEvent> Events { get; private set; } = [];
 
     /// <summary>The index of the last committed entry or snapshot handed to the driver.</summary>
-    public long AppliedTo { get; private set; }
+    public long AppliedIndex { get; private set; }
 
     /// <summary>Sets the applied index and the hard state that the driver restored from disk.</summary>
     public void StartAt(long applied, HardState? stored)
     {
-        AppliedTo = applied;
+        AppliedIndex = applied;
         _stored = stored;
     }
 
@@ -29,36 +29,36 @@ internal sealed class Outbox
         _snapshot = snapshot;
         _restores = true;
         _committed = [];
-        AppliedTo = snapshot.Index;
+        AppliedIndex = snapshot.Index;
     }
 
-    public Ready? Take(RaftLog log, long commit, HardState hard)
+    public Ready? TakeReady(RaftLog log, long commit, HardState hardState)
     {
-        for (; AppliedTo < commit; AppliedTo++)
-            _committed.Add(log[AppliedTo + 1]);
+        for (; AppliedIndex < commit; AppliedIndex++)
+            _committed.Add(log[AppliedIndex + 1]);
         // A new peer has nothing to persist, so no file is created for an election without candidates.
-        var changed = _stored is null ? hard != new HardState(0, null, TimeSpan.Zero) : hard != _stored;
-        var cut = log.CutFrom;
-        if (!changed && _snapshot is null && cut is null && Messages.Count + _committed.Count + Events.Count == 0)
+        var changed = _stored is null ? hardState != new HardState(0, null, TimeSpan.Zero) : hardState != _stored;
+        var truncateFrom = log.UnstableFrom;
+        if (!changed && _snapshot is null && truncateFrom is null && Messages.Count + _committed.Count + Events.Count == 0)
             return null;
         var ready = new Ready
         {
-            HardState = changed ? hard : null,
+            HardState = changed ? hardState : null,
             Snapshot = _snapshot,
-            Restores = _restores,
-            CutFrom = cut,
-            Entries = cut is { } from ? log.From(from) : [],
+            RestoresSnapshot = _restores,
+            TruncateFrom = truncateFrom,
+            Entries = truncateFrom is { } from ? log.From(from) : [],
             Messages = Messages,
             Committed = _committed,
             Events = Events,
         };
-        _stored = changed ? hard : _stored;
+        _stored = changed ? hardState : _stored;
         _snapshot = null;
         _restores = false;
         Messages = [];
         _committed = [];
         Events = [];
-        log.Stored();
+        log.MarkStable();
         return ready;
     }
 }

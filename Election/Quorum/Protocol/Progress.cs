@@ -7,8 +7,8 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// </summary>
 internal sealed class Progress(long next, TimeSpan now)
 {
-    private bool _asking = true;
-    private bool _asked;
+    private bool _isProbing = true;
+    private bool _probeSent;
 
     /// <summary>The highest index known to match the leader's log (matchIndex).</summary>
     public long Match { get; private set; }
@@ -19,9 +19,9 @@ internal sealed class Progress(long next, TimeSpan now)
     public long Next { get; private set; } = next;
 
     /// <summary>Whether entries may be sent now.</summary>
-    public bool TakesEntries => !_asking || !_asked;
+    public bool CanSendEntries => !_isProbing || !_probeSent;
 
-    public TimeSpan HeardAt { get; private set; } = now;
+    public TimeSpan LastResponseAt { get; private set; } = now;
 
     public TimeSpan SentAt { get; private set; } = now;
 
@@ -29,50 +29,50 @@ internal sealed class Progress(long next, TimeSpan now)
 
     public long CommitSent { get; private set; }
 
-    public void Heard(TimeSpan now) => HeardAt = now > HeardAt ? now : HeardAt;
+    public void RecordResponse(TimeSpan now) => LastResponseAt = now > LastResponseAt ? now : LastResponseAt;
 
-    public void Sent(TimeSpan now, int entries, long commit)
+    public void RecordSent(TimeSpan now, int entries, long commit)
     {
         CommitSent = Math.Max(CommitSent, commit);
         if (entries == 0)
             return;
         SentAt = now;
-        _asked = true;
-        if (!_asking)
+        _probeSent = true;
+        if (!_isProbing)
             Next += entries;
     }
 
-    public void SentSnapshot(TimeSpan now) => SnapshotSentAt = now;
+    public void RecordSnapshotSent(TimeSpan now) => SnapshotSentAt = now;
 
     /// <summary>
     /// Records a match. Responses may be reordered, so the match index never decreases within a term.
     /// </summary>
-    public void Matched(long match)
+    public void RecordMatch(long match)
     {
         Match = Math.Max(Match, match);
-        if (_asking && match >= Next - 1)
-            _asking = false;
+        if (_isProbing && match >= Next - 1)
+            _isProbing = false;
         Next = Math.Max(Next, Match + 1);
     }
 
     /// <summary>
     /// Moves the next index back to where the logs may match. Returns false if the rejection is stale.
     /// </summary>
-    public bool Rejected(long previous, long hint)
+    public bool TryDecrement(long previous, long hint)
     {
-        if (previous <= Match || (_asking ? previous != Next - 1 : previous >= Next))
+        if (previous <= Match || (_isProbing ? previous != Next - 1 : previous >= Next))
             return false;
         Next = Math.Max(Match, Math.Min(hint, previous - 1)) + 1;
-        _asking = true;
-        _asked = false;
+        _isProbing = true;
+        _probeSent = false;
         return true;
     }
 
     /// <summary>Treats the entries in flight as lost and returns to probing.</summary>
-    public void StartAgain()
+    public void BecomeProbe()
     {
         Next = Match + 1;
-        _asking = true;
-        _asked = false;
+        _isProbing = true;
+        _probeSent = false;
     }
 }

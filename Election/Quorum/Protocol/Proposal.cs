@@ -33,7 +33,7 @@ internal enum Refusal
 /// </summary>
 internal readonly record struct Proposal(long Index, Refusal Refused)
 {
-    public bool Taken => Refused == Refusal.None;
+    public bool IsAccepted => Refused == Refusal.None;
 
     public static implicit operator Proposal(Refusal refused) => new(0, refused);
 }

@@ -6,11 +6,11 @@ internal abstract record RaftEvent;
 /// <summary>This peer holds the lease: it won the term, and the term's first entry is committed.</summary>
 /// <param name="Term">The term, which is the fencing token.</param>
 /// <param name="AnchoredAt">When the round that a majority confirmed was sent. The trust window starts here.</param>
-/// <param name="Holder">The holder passed to <see cref="RaftState.Stand"/>, whose candidacy now ends.</param>
+/// <param name="Holder">The holder passed to <see cref="RaftState.SubmitBid"/>, whose candidacy now ends.</param>
 internal sealed record Elected(long Term, TimeSpan AnchoredAt, byte[] Holder) : RaftEvent;
 
 /// <summary>The reason why a peer lost leadership.</summary>
-internal enum LostBecause
+internal enum StepDownReason
 {
     /// <summary>Another peer reported a higher term.</summary>
     HigherTerm,
@@ -18,7 +18,7 @@ internal enum LostBecause
     /// <summary>
     /// No round was confirmed for a full lease duration: no majority was reachable, or the lease was not renewed.
     /// </summary>
-    LeaseRanOut,
+    LeaseExpired,
 
     /// <summary>
     /// The term was released by <see cref="RaftState.Transfer"/>, or the candidacy withdrew before
@@ -31,16 +31,16 @@ internal enum LostBecause
 /// This peer no longer leads <paramref name="Term"/>. Raised even if <see cref="Elected"/> was never raised for the
 /// term.
 /// </summary>
-internal sealed record Lost(long Term, LostBecause Because) : RaftEvent;
+internal sealed record LeadershipLost(long Term, StepDownReason Reason) : RaftEvent;
 
 /// <summary>A majority of the voters confirmed a heartbeat round.</summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="Round">The round number returned by <see cref="RaftState.Beat"/>.</param>
+/// <param name="Round">The round number returned by <see cref="RaftState.SendHeartbeat"/>.</param>
 /// <param name="SentAt">When the round was sent.</param>
-/// <param name="Lease">
+/// <param name="LeaseDuration">
 /// The lease duration that the majority promised; zero for a round that only confirms leadership for a read.
 /// </param>
-internal sealed record RoundConfirmed(long Term, long Round, TimeSpan SentAt, TimeSpan Lease) : RaftEvent;
+internal sealed record RoundConfirmed(long Term, long Round, TimeSpan SentAt, TimeSpan LeaseDuration) : RaftEvent;
 
 /// <summary>This peer received a heartbeat that carries a lease.</summary>
 /// <param name="Term">The leader's term.</param>
@@ -49,12 +49,12 @@ internal sealed record RoundConfirmed(long Term, long Round, TimeSpan SentAt, Ti
 internal sealed record LeaderSeen(long Term, string Leader, TimeSpan Until) : RaftEvent;
 
 /// <summary>The leader of this term released the lease.</summary>
-internal sealed record SeatVacated(long Term) : RaftEvent;
+internal sealed record LeaseVacated(long Term) : RaftEvent;
 
 /// <summary>Fewer than a majority of the voters respond. Raised again when the number changes.</summary>
 /// <param name="Reachable">The number of voters that responded, including this peer.</param>
 /// <param name="Eligible">The total number of voters.</param>
-internal sealed record MajorityMissing(int Reachable, int Eligible) : RaftEvent;
+internal sealed record MajorityLost(int Reachable, int Eligible) : RaftEvent;
 
-/// <summary>A majority is reachable again after <see cref="MajorityMissing"/>.</summary>
-internal sealed record MajorityBack : RaftEvent;
+/// <summary>A majority is reachable again after <see cref="MajorityLost"/>.</summary>
+internal sealed record MajorityRestored : RaftEvent;

@@ -31,7 +31,7 @@ internal sealed class RaftLog
     public long LastTerm => _entries.Count > 0 ? _entries[^1].Term : Snapshot?.Term ?? 0;
 
     /// <summary>The index from which the persisted log must be replaced; null if it is up to date.</summary>
-    public long? CutFrom { get; private set; }
+    public long? UnstableFrom { get; private set; }
 
     /// <summary>Returns the term of an entry, or null if the index is beyond the log or was compacted.</summary>
     public long? TermAt(long index)
@@ -55,14 +55,14 @@ internal sealed class RaftLog
     /// <summary>
     /// Returns entries starting at an index, within both limits. The first entry may exceed the byte limit.
     /// </summary>
-    public IReadOnlyList<LogEntry> From(long index, int mostEntries, int mostBytes)
+    public IReadOnlyList<LogEntry> From(long index, int maxEntries, int maxBytes)
     {
         var entries = new List<LogEntry>();
         var bytes = 0L;
-        for (var i = index; i <= LastIndex && entries.Count < mostEntries; i++)
+        for (var i = index; i <= LastIndex && entries.Count < maxEntries; i++)
         {
             bytes += this[i].Data.Length;
-            if (bytes > mostBytes && entries.Count > 0)
+            if (bytes > maxBytes && entries.Count > 0)
                 break;
             entries.Add(this[i]);
         }
@@ -73,28 +73,28 @@ internal sealed class RaftLog
     public void Add(LogEntry entry)
     {
         _entries.Add(entry);
-        CutFrom = CutFrom is { } cut && cut < entry.Index ? cut : entry.Index;
+        UnstableFrom = UnstableFrom is { } unstable && unstable < entry.Index ? unstable : entry.Index;
     }
 
     /// <summary>Removes an entry that conflicts with the leader's log, and all entries after it.</summary>
-    public void Cut(long from)
+    public void Truncate(long from)
     {
         _entries.RemoveRange(checked((int)(from - FirstIndex)), checked((int)(LastIndex - from + 1)));
-        CutFrom = CutFrom is { } cut && cut < from ? cut : from;
+        UnstableFrom = UnstableFrom is { } unstable && unstable < from ? unstable : from;
     }
 
     /// <summary>
     /// Replaces the entries up to the snapshot's index. Later entries are kept only if the log matches the snapshot at
     /// that index.
     /// </summary>
-    public void StartFrom(Snapshot snapshot)
+    public void Restore(Snapshot snapshot)
     {
-        var continues = TermAt(snapshot.Index) == snapshot.Term;
-        var stay = continues ? [.. From(snapshot.Index + 1)] : Array.Empty<LogEntry>();
+        var matches = TermAt(snapshot.Index) == snapshot.Term;
+        var retained = matches ? [.. From(snapshot.Index + 1)] : Array.Empty<LogEntry>();
         _entries.Clear();
-        _entries.AddRange(stay);
+        _entries.AddRange(retained);
         Snapshot = snapshot;
-        CutFrom = snapshot.Index + 1;
+        UnstableFrom = snapshot.Index + 1;
     }
 
     /// <summary>Discards the entries covered by a snapshot that the driver created.</summary>
@@ -102,10 +102,10 @@ internal sealed class RaftLog
     {
         _entries.RemoveRange(0, checked((int)(snapshot.Index - SnapshotIndex)));
         Snapshot = snapshot;
-        if (CutFrom <= snapshot.Index)
-            CutFrom = snapshot.Index + 1;
+        if (UnstableFrom <= snapshot.Index)
+            UnstableFrom = snapshot.Index + 1;
     }
 
     /// <summary>Records that all changes were handed to the driver to persist.</summary>
-    public void Stored() => CutFrom = null;
+    public void MarkStable() => UnstableFrom = null;
 }

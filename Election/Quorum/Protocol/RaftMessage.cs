@@ -8,7 +8,7 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// <param name="To">The receiver's id.</param>
 /// <param name="Term">
 /// The sender's term, or the proposed term in a <see cref="PreVoteRequest"/> and in a granted
-/// <see cref="PreVoteAnswer"/>.
+/// <see cref="PreVoteResponse"/>.
 /// </param>
 internal abstract record RaftMessage(string From, string To, long Term)
 {
@@ -36,7 +36,7 @@ internal sealed record PreVoteRequest(string From, string To, long Term, long Ca
     : RaftMessage(From, To, Term);
 
 /// <summary>The response to <see cref="PreVoteRequest"/>. It is not binding.</summary>
-internal sealed record PreVoteAnswer(string From, string To, long Term, long Campaign, bool Granted)
+internal sealed record PreVoteResponse(string From, string To, long Term, long Campaign, bool Granted)
     : RaftMessage(From, To, Term);
 
 /// <summary>The RequestVote RPC.</summary>
@@ -45,15 +45,15 @@ internal sealed record PreVoteAnswer(string From, string To, long Term, long Cam
 /// <param name="Term">The term that the sender campaigns in.</param>
 /// <param name="LastIndex">The index of the sender's last entry.</param>
 /// <param name="LastTerm">The term of the sender's last entry.</param>
-/// <param name="Released">
+/// <param name="ReleasedTerm">
 /// The latest term that the sender knows was released; negative if there is none. The receiver need not wait for the
 /// lease of that term or an older one.
 /// </param>
-internal sealed record VoteRequest(string From, string To, long Term, long LastIndex, long LastTerm, long Released)
+internal sealed record VoteRequest(string From, string To, long Term, long LastIndex, long LastTerm, long ReleasedTerm)
     : RaftMessage(From, To, Term);
 
 /// <summary>The response to <see cref="VoteRequest"/>.</summary>
-internal sealed record VoteAnswer(string From, string To, long Term, bool Granted)
+internal sealed record VoteResponse(string From, string To, long Term, bool Granted)
     : RaftMessage(From, To, Term);
 
 /// <summary>A peer at which a candidacy is waiting for leadership, as known to the leader.</summary>
@@ -64,7 +64,7 @@ internal sealed record WaitingPeer(string Id, int Priority)
 }
 
 /// <summary>Notifies the leader that the sender's candidacy changed, without waiting for the next heartbeat.</summary>
-internal sealed record Waits(string From, string To, long Term)
+internal sealed record CandidacyChanged(string From, string To, long Term)
     : RaftMessage(From, To, Term);
 
 /// <summary>The AppendEntries RPC: log entries, a heartbeat, or both.</summary>
@@ -76,11 +76,11 @@ internal sealed record Waits(string From, string To, long Term)
 /// <param name="Entries">The entries to append; may be empty.</param>
 /// <param name="Commit">The leader's commit index.</param>
 /// <param name="Round">The heartbeat round that this message belongs to; 0 for none.</param>
-/// <param name="Lease">
+/// <param name="LeaseDuration">
 /// How long after receipt the receiver promises not to vote for another candidate; zero for no promise.
 /// </param>
-/// <param name="Line">The peers waiting for leadership; empty if <paramref name="Lease"/> is zero.</param>
-internal sealed record Append(
+/// <param name="WaitQueue">The peers waiting for leadership; empty if <paramref name="LeaseDuration"/> is zero.</param>
+internal sealed record AppendEntries(
     string From,
     string To,
     long Term,
@@ -89,20 +89,20 @@ internal sealed record Append(
     IReadOnlyList<LogEntry> Entries,
     long Commit,
     long Round,
-    TimeSpan Lease,
-    IReadOnlyList<WaitingPeer> Line)
+    TimeSpan LeaseDuration,
+    IReadOnlyList<WaitingPeer> WaitQueue)
     : RaftMessage(From, To, Term);
 
-/// <summary>The response to <see cref="Append"/> and <see cref="InstallSnapshot"/>.</summary>
+/// <summary>The response to <see cref="AppendEntries"/> and <see cref="InstallSnapshot"/>.</summary>
 /// <param name="From">The sender's id.</param>
 /// <param name="To">The receiver's id.</param>
 /// <param name="Term">The sender's term. If it is higher than the request's, the other fields are ignored.</param>
 /// <param name="Matched">Whether the log contains the entry preceding the sent entries.</param>
 /// <param name="Match">On success, the highest index known to match the leader's log.</param>
-/// <param name="Previous">The <see cref="Append.PrevIndex"/> of the request.</param>
+/// <param name="Previous">The <see cref="AppendEntries.PrevIndex"/> of the request.</param>
 /// <param name="Hint">On rejection, the last index at which the logs may still match.</param>
-/// <param name="Round">The <see cref="Append.Round"/> of the request.</param>
-internal sealed record AppendAnswer(
+/// <param name="Round">The <see cref="AppendEntries.Round"/> of the request.</param>
+internal sealed record AppendEntriesResponse(
     string From, string To, long Term, bool Matched, long Match, long Previous, long Hint, long Round)
     : RaftMessage(From, To, Term);
 
@@ -120,5 +120,5 @@ internal sealed record TimeoutNow(string From, string To, long Term)
 /// <summary>
 /// Announces that the leader of this term released its lease, so peers need not wait for it to expire.
 /// </summary>
-internal sealed record SeatReleased(string From, string To, long Term)
+internal sealed record LeaseReleased(string From, string To, long Term)
     : RaftMessage(From, To, Term);

@@ -24,14 +24,14 @@ internal sealed record RaftSettings
     public TimeSpan CampaignTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long the leader waits for a follower's response before it resends entries.</summary>
-    public TimeSpan ResendPeriod { get; init; } = TimeSpan.FromMilliseconds(100);
+    public TimeSpan ResendInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The maximum number of entries in one message.</summary>
-    public int MostEntries { get; init; } = 64;
+    public int MaxEntriesPerMessage { get; init; } = 64;
 
     /// <summary>The maximum bytes of entry data in one message. A single larger entry is sent on its own.</summary>
-    public int MostBytes { get; init; } = 256 * 1024;
+    public int MaxBytesPerMessage { get; init; } = 256 * 1024;
 
     /// <summary>The maximum number of uncommitted entries. Further proposals are rejected.</summary>
-    public int MostUncommitted { get; init; } = 1024;
+    public int MaxUncommittedEntries { get; init; } = 1024;
 }

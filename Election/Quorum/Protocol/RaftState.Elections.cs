@@ -4,26 +4,26 @@ namespace AspireElection.Stores.Quorum.Protocol;
 internal sealed partial class RaftState
 {
     private Campaign? _campaign;
-    private long _campaigns;
+    private long _campaignCount;
 
     /// <summary>
     /// Schedules the peer with rank k to campaign k slots after the lease becomes free, so that the best candidate
     /// campaigns first and uncontested. Jitter separates peers that compute the same rank from different views of the
     /// queue.
     /// </summary>
-    private void PlanCampaign(TimeSpan now)
+    private void ScheduleCampaign(TimeSpan now)
     {
         var vacantAt = _promise.Until > now ? _promise.Until : now;
         _campaignAt = vacantAt + (_settings.Slot * (Rank() + 0.25 + (_random.NextDouble() / 2)));
     }
 
-    private int Rank() => _bid is { } bid ? _waiting.RankOf(bid, Eligible) : RankForOthers();
+    private int Rank() => _bid is { } bid ? _waiting.RankOf(bid, Eligible) : InterimRank();
 
-    private void StandAgain(TimeSpan now)
+    private void OnElectionTimeout(TimeSpan now)
     {
-        if (_promise.HoldsAt(now))
+        if (_promise.IsActiveAt(now))
         {
-            PlanCampaign(now);
+            ScheduleCampaign(now);
             return;
         }
 
@@ -34,7 +34,7 @@ internal sealed partial class RaftState
         }
 
         if (_campaign is { } campaign)
-            _reach.Answered(campaign.Answered, Eligible.Count);
+            _reachability.Update(campaign.ResponseCount, Eligible.Count);
         StartPreVote(now);
     }
 
@@ -42,18 +42,18 @@ internal sealed partial class RaftState
     {
         Role = RaftRole.PreCandidate;
         Leader = null;
-        _campaign = new Campaign(++_campaigns, Eligible);
-        PlanNextCampaign(now);
+        _campaign = new Campaign(++_campaignCount, Eligible);
+        ScheduleNextCampaign(now);
         foreach (var peer in Others(Eligible))
         {
             // The original release notification may have been lost, so every candidate repeats it. It is a separate
             // message because peers running older builds could not parse a Pre-Vote request that included it.
-            if (_promise.Released >= 0)
-                Send(new SeatReleased(_settings.Self, peer, _promise.Released));
+            if (_promise.ReleasedTerm >= 0)
+                Send(new LeaseReleased(_settings.Self, peer, _promise.ReleasedTerm));
             Send(new PreVoteRequest(_settings.Self, peer, NextTerm, _campaign.Number, _log.LastIndex, _log.LastTerm));
         }
 
-        if (_campaign.Count(_settings.Self, granted: true))
+        if (_campaign.RecordVote(_settings.Self, granted: true))
             StartVote(now);
     }
 
@@ -63,82 +63,82 @@ internal sealed partial class RaftState
         Leader = null;
         Term = NextTerm;
         _vote = _settings.Self;
-        _campaign = new Campaign(++_campaigns, Eligible);
-        PlanNextCampaign(now);
+        _campaign = new Campaign(++_campaignCount, Eligible);
+        ScheduleNextCampaign(now);
         foreach (var peer in Others(Eligible))
-            Send(new VoteRequest(_settings.Self, peer, Term, _log.LastIndex, _log.LastTerm, _promise.Released));
-        if (_campaign.Count(_settings.Self, granted: true))
+            Send(new VoteRequest(_settings.Self, peer, Term, _log.LastIndex, _log.LastTerm, _promise.ReleasedTerm));
+        if (_campaign.RecordVote(_settings.Self, granted: true))
             BecomeLeader(now);
     }
 
     /// <summary>Schedules the retry by rank, so that a split vote does not repeat.</summary>
-    private void PlanNextCampaign(TimeSpan now) =>
+    private void ScheduleNextCampaign(TimeSpan now) =>
         _campaignAt = now + _settings.CampaignTimeout + (_settings.Slot * (Rank() + _random.NextDouble()));
 
-    private void AnswerPreVote(TimeSpan now, PreVoteRequest request)
+    private void HandlePreVoteRequest(TimeSpan now, PreVoteRequest request)
     {
-        var free = request.Term > Term && !_promise.HoldsAt(now) && _seat is null && !HasForgotten;
-        var granted = free && _log.IsUpToDate(request.LastIndex, request.LastTerm);
-        if (free && !granted)
-            StandForOthers(now);
-        Send(new PreVoteAnswer(_settings.Self, request.From, granted ? request.Term : Term, request.Campaign, granted));
+        var canVote = request.Term > Term && !_promise.IsActiveAt(now) && _leadership is null && !HasLostState;
+        var granted = canVote && _log.IsUpToDate(request.LastIndex, request.LastTerm);
+        if (canVote && !granted)
+            CampaignAsInterim(now);
+        Send(new PreVoteResponse(_settings.Self, request.From, granted ? request.Term : Term, request.Campaign, granted));
     }
 
-    private void CountPreVote(TimeSpan now, PreVoteAnswer answer)
+    private void HandlePreVoteResponse(TimeSpan now, PreVoteResponse response)
     {
-        if (!answer.Granted && answer.Term > Term)
+        if (!response.Granted && response.Term > Term)
         {
             // Adopt the higher term and campaign again in the next slot, with a term that peers can vote for.
-            BecomeFollower(now, answer.Term, null);
+            BecomeFollower(now, response.Term, null);
             return;
         }
 
-        if (Role == RaftRole.PreCandidate && answer.Campaign == _campaign!.Number && _campaign.Count(answer.From, answer.Granted))
+        if (Role == RaftRole.PreCandidate && response.Campaign == _campaign!.Number && _campaign.RecordVote(response.From, response.Granted))
         {
-            _reach.Answered(_campaign.Answered, Eligible.Count);
+            _reachability.Update(_campaign.ResponseCount, Eligible.Count);
             StartVote(now);
         }
     }
 
-    private void AnswerVote(TimeSpan now, VoteRequest request)
+    private void HandleVoteRequest(TimeSpan now, VoteRequest request)
     {
-        HearRelease(now, request.Released);
-        var bound = _promise.HoldsAt(now);
-        if (request.Term > Term && !bound)
+        HandleRelease(now, request.ReleasedTerm);
+        var isBound = _promise.IsActiveAt(now);
+        if (request.Term > Term && !isBound)
             BecomeFollower(now, request.Term, null);
         var granted = request.Term == Term
-            && !bound
-            && !HasForgotten
+            && !isBound
+            && !HasLostState
             && (_vote is null ? Leader is null : _vote == request.From)
             && _log.IsUpToDate(request.LastIndex, request.LastTerm);
         if (granted)
         {
             _vote = request.From;
-            PlanNextCampaign(now);
+            ScheduleNextCampaign(now);
         }
 
-        Send(new VoteAnswer(_settings.Self, request.From, Term, granted));
+        Send(new VoteResponse(_settings.Self, request.From, Term, granted));
     }
 
-    private void CountVote(TimeSpan now, VoteAnswer answer)
+    private void HandleVoteResponse(TimeSpan now, VoteResponse response)
     {
-        if (answer.Term > Term)
+        if (response.Term > Term)
         {
-            BecomeFollower(now, answer.Term, null);
+            BecomeFollower(now, response.Term, null);
             return;
         }
 
         // A peer bound by a lease promise rejects with its own, lower term. That still counts as a response.
-        if (Role != RaftRole.Candidate || (answer.Granted && answer.Term != Term))
+        if (Role != RaftRole.Candidate || (response.Granted && response.Term != Term))
             return;
-        if (_campaign!.Count(answer.From, answer.Granted))
+        if (_campaign!.RecordVote(response.From, response.Granted))
         {
-            _reach.Answered(_campaign.Answered, Eligible.Count);
+            _reachability.Update(_campaign.ResponseCount, Eligible.Count);
             BecomeLeader(now);
         }
     }
 
-    private long NextTerm => Math.Max(Term + 1, _bid?.AtLeast ?? 0);
+    private long NextTerm => Math.Max(Term + 1, _bid?.MinTerm ?? 0);
 
     private IEnumerable<string> Others(IEnumerable<string> peers) => peers.Where(p => p != _settings.Self);
 }

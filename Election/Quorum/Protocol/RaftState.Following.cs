@@ -3,52 +3,52 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// <content>Log replication on the follower: Raft paper, figure 2 (AppendEntries RPC) and section 5.3.</content>
 internal sealed partial class RaftState
 {
-    private void Follow(TimeSpan now, Append append)
+    private void HandleAppendEntries(TimeSpan now, AppendEntries append)
     {
-        if (!Accept(now, append))
+        if (!AcceptLeader(now, append))
             return;
-        var promised = _promise.Keep(now, append.Term, append.Lease);
+        var promised = _promise.TryExtend(now, append.Term, append.LeaseDuration);
         if (promised)
         {
-            _waiting.Told(append.Line, _settings.Peers, append.From);
-            PlanCampaign(now);
-            _out.Events.Add(new LeaderSeen(append.Term, append.From, _promise.Until));
+            _waiting.UpdateFromLeader(append.WaitQueue, _settings.Peers, append.From);
+            ScheduleCampaign(now);
+            _outbox.Events.Add(new LeaderSeen(append.Term, append.From, _promise.Until));
         }
 
         // A follower must not confirm a lease that it did not promise.
-        var round = promised || append.Lease <= TimeSpan.Zero ? append.Round : 0;
+        var round = promised || append.LeaseDuration <= TimeSpan.Zero ? append.Round : 0;
         var matched = append.PrevIndex < _log.SnapshotIndex || _log.TermAt(append.PrevIndex) == append.PrevTerm;
         if (matched)
-            Merge(append);
+            MergeEntries(append);
         // A commit in the leader's own term covers every entry ever committed, and the lease promise has been renewed,
         // so the lost state is fully recovered.
-        if (HasForgotten && promised && matched && Commit >= append.Commit && _log.TermAt(Commit) == append.Term)
-            HasForgotten = false;
+        if (HasLostState && promised && matched && Commit >= append.Commit && _log.TermAt(Commit) == append.Term)
+            HasLostState = false;
         var match = Math.Max(append.PrevIndex + append.Entries.Count, Commit);
-        Send(new AppendAnswer(
-            _settings.Self, append.From, Term, matched, matched ? match : 0, append.PrevIndex, matched ? 0 : Hint(append), round));
+        Send(new AppendEntriesResponse(
+            _settings.Self, append.From, Term, matched, matched ? match : 0, append.PrevIndex, matched ? 0 : FindRejectHint(append), round));
     }
 
     /// <summary>
     /// Accepts the sender as leader if its term is current. A stale leader receives a rejection with the current term.
     /// </summary>
-    private bool Accept(TimeSpan now, RaftMessage message)
+    private bool AcceptLeader(TimeSpan now, RaftMessage message)
     {
         if (message.Term < Term)
         {
-            Send(new AppendAnswer(_settings.Self, message.From, Term, Matched: false, 0, 0, 0, 0));
+            Send(new AppendEntriesResponse(_settings.Self, message.From, Term, Matched: false, 0, 0, 0, 0));
             return false;
         }
 
-        if (message.Term == Term && _seat is not null)
+        if (message.Term == Term && _leadership is not null)
             return false;
         if (message.Term > Term || Role != RaftRole.Follower || Leader != message.From)
             BecomeFollower(now, message.Term, message.From);
-        _reach.LeaderHeard();
+        _reachability.OnLeaderContact();
         return true;
     }
 
-    private void Merge(Append append)
+    private void MergeEntries(AppendEntries append)
     {
         foreach (var entry in append.Entries)
         {
@@ -60,7 +60,7 @@ internal sealed partial class RaftState
                 continue;
             // Truncate only on a conflict: a reordered request must not remove entries that a later one appended.
             if (term is not null)
-                Cut(entry.Index);
+                Truncate(entry.Index);
             Add(entry);
         }
 
@@ -68,19 +68,19 @@ internal sealed partial class RaftState
         Commit = Math.Max(Commit, Math.Min(append.Commit, append.PrevIndex + append.Entries.Count));
     }
 
-    private void Cut(long index)
+    private void Truncate(long index)
     {
         if (index <= Commit)
             throw new InvalidOperationException($"Entry {index} is committed and conflicts with the log of the leader of term {Term}: a peer lost what it had stored, or the data folders of two clusters were mixed.");
-        _log.Cut(index);
-        _eligibility.CutFrom(index);
+        _log.Truncate(index);
+        _eligibility.TruncateFrom(index);
     }
 
     /// <summary>
     /// Computes the rejection hint, skipping entries whose terms the leader cannot have at those indexes (Raft paper,
     /// end of section 5.3).
     /// </summary>
-    private long Hint(Append append)
+    private long FindRejectHint(AppendEntries append)
     {
         var hint = Math.Min(append.PrevIndex - 1, LastIndex);
         while (hint > Commit && _log.TermAt(hint) > append.PrevTerm)

@@ -5,23 +5,23 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// term without holding the lease, brings the other logs up to date, and transfers leadership immediately.</content>
 internal sealed partial class RaftState
 {
-    private bool _standsForOthers;
+    private bool _isInterimCandidate;
 
     /// <summary>The bid of an interim leader. Its lease duration bounds the length of the interim term.</summary>
-    private Bid ForOthers => new(int.MinValue, _settings.CampaignTimeout * 4, []);
+    private Bid InterimBid => new(int.MinValue, _settings.CampaignTimeout * 4, []);
 
     /// <summary>Schedules an interim campaign after this peer rejected a candidate because its log is behind.</summary>
-    private void StandForOthers(TimeSpan now)
+    private void CampaignAsInterim(TimeSpan now)
     {
-        if (_bid is not null || _standsForOthers || !IsEligible)
+        if (_bid is not null || _isInterimCandidate || !IsEligible)
             return;
-        _standsForOthers = true;
-        PlanCampaign(now);
+        _isInterimCandidate = true;
+        ScheduleCampaign(now);
     }
 
     /// <summary>
     /// Ranks an interim campaign at random behind the best candidate: a waiting candidate may still be able to win, and
     /// several peers may campaign as interim leader.
     /// </summary>
-    private int RankForOthers() => _standsForOthers ? 1 + _random.Next(Eligible.Count) : 0;
+    private int InterimRank() => _isInterimCandidate ? 1 + _random.Next(Eligible.Count) : 0;
 }

@@ -3,7 +3,7 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// <content>The leader role: heartbeat rounds, the lease, and stepping down.</content>
 internal sealed partial class RaftState
 {
-    private Seat? _seat;
+    private LeaderState? _leadership;
 
     /// <summary>
     /// Sends a heartbeat round. Each peer that confirms it promises not to vote for another candidate for the lease
@@ -13,123 +13,123 @@ internal sealed partial class RaftState
     /// <returns>
     /// The round number that <see cref="RoundConfirmed"/> will report; 0 if this peer does not lead that term.
     /// </returns>
-    public long Beat(TimeSpan now, long term, TimeSpan lease)
+    public long SendHeartbeat(TimeSpan now, long term, TimeSpan leaseDuration)
     {
         // A leader that is releasing has announced the end of its lease and must never extend it in that term.
-        if (_seat is not { Releasing: false } seat || seat.Term != term)
+        if (_leadership is not { IsReleasing: false } leadership || leadership.Term != term)
             return 0;
         // The leader is also a voter, so it makes the promise itself before any follower can.
-        _promise.Keep(now, Term, lease);
-        var round = seat.Rounds.Open(now, lease);
+        _promise.TryExtend(now, Term, leaseDuration);
+        var round = leadership.Rounds.Open(now, leaseDuration);
         foreach (var peer in Others(_settings.Peers))
-            SendAppend(now, seat, peer, round.Number, lease);
-        Confirm(now, seat, round.Number, _settings.Self);
+            SendAppend(now, leadership, peer, round.Number, leaseDuration);
+        ConfirmRound(now, leadership, round.Number, _settings.Self);
         return round.Number;
     }
 
     private void BecomeLeader(TimeSpan now)
     {
-        var seat = new Seat(Term, _bid ?? ForOthers, _log.LastIndex + 1, now);
+        var leadership = new LeaderState(Term, _bid ?? InterimBid, _log.LastIndex + 1, now);
         foreach (var peer in Others(_settings.Peers))
-            seat.Followers.Add(peer, new Progress(seat.FirstIndex, now));
+            leadership.Followers.Add(peer, new Progress(leadership.FirstIndex, now));
         Role = RaftRole.Leader;
         Leader = _settings.Self;
         _campaign = null;
-        _repeatAt = TimeSpan.MaxValue;
-        _seat = seat;
+        _resendReleaseAt = TimeSpan.MaxValue;
+        _leadership = leadership;
         if (_bid is null)
         {
-            GiveBack(now, seat, ForOthers.Lease);
+            StartTransfer(now, leadership, InterimBid.LeaseDuration);
             return;
         }
 
-        AddOwn(EntryKind.Leader, seat.Bid.Holder);
-        Beat(now, Term, seat.Bid.Lease);
-        Committed(now, seat);
+        AppendAsLeader(EntryKind.Leader, leadership.Bid.Holder);
+        SendHeartbeat(now, Term, leadership.Bid.LeaseDuration);
+        MaybeCommit(now, leadership);
     }
 
-    private void Lead(TimeSpan now, Seat seat)
+    private void TickLeader(TimeSpan now, LeaderState leadership)
     {
-        if (now >= (seat.ReleaseBy ?? seat.LeaseEnd))
+        if (now >= (leadership.TransferDeadline ?? leadership.LeaseEnd))
         {
-            if (seat.Releasing)
-                HandOver(now, seat, BestSuccessor(now, seat, upToDate: true));
+            if (leadership.IsReleasing)
+                CompleteTransfer(now, leadership, BestSuccessor(now, leadership, upToDate: true));
             else
-                RunOut(now, seat);
+                OnLeaseExpired(now, leadership);
             return;
         }
 
-        if (now >= seat.ChooseAt)
+        if (now >= leadership.ChooseSuccessorAt)
         {
-            seat.ChooseAt = null;
-            TryHandOver(now, seat);
+            leadership.ChooseSuccessorAt = null;
+            TryCompleteTransfer(now, leadership);
         }
 
-        if (_seat != seat || now < seat.ResendAt)
+        if (_leadership != leadership || now < leadership.ResendAt)
             return;
         // The driver does not renew until Elected is raised, and the first rounds may have been lost.
-        if (seat is { Announced: false, Releasing: false })
-            Beat(now, Term, seat.Bid.Lease);
-        if (_seat == seat)
-            ResendAll(now, seat);
+        if (leadership is { IsAnnounced: false, IsReleasing: false })
+            SendHeartbeat(now, Term, leadership.Bid.LeaseDuration);
+        if (_leadership == leadership)
+            ResendAll(now, leadership);
     }
 
     /// <summary>
     /// Ends this peer's leadership. Lease promises outlive the term, so they are released now if the driver was never
-    /// granted the term or has released it. Otherwise they remain until the driver calls <see cref="Disown"/>.
+    /// granted the term or has released it. Otherwise they remain until the driver calls <see cref="ReleaseLostTerm"/>.
     /// </summary>
-    private void Leave(TimeSpan now, Seat seat, LostBecause because)
+    private void EndLeadership(TimeSpan now, LeaderState leadership, StepDownReason reason)
     {
-        _out.Events.Add(new Lost(seat.Term, because));
-        if (seat is { Announced: true, Releasing: false })
-            (_lostTerm, _lostLease) = (seat.Term, seat.Bid.Lease);
+        _outbox.Events.Add(new LeadershipLost(leadership.Term, reason));
+        if (leadership is { IsAnnounced: true, IsReleasing: false })
+            (_lostTerm, _lostLeaseDuration) = (leadership.Term, leadership.Bid.LeaseDuration);
         else if (Leader is null)
-            TellReleased(now, seat.Term, seat.Bid.Lease);
+            AnnounceRelease(now, leadership.Term, leadership.Bid.LeaseDuration);
         else
-            _promise.Release(seat.Term);
+            _promise.Release(leadership.Term);
     }
 
     /// <summary>
     /// Steps down because no round was confirmed for a lease duration, so another peer may have been elected.
     /// </summary>
-    private void RunOut(TimeSpan now, Seat seat)
+    private void OnLeaseExpired(TimeSpan now, LeaderState leadership)
     {
-        _reach.Answered(1 + Others(Eligible).Count(p => seat.IsInReach(p, now)), Eligible.Count);
-        BecomeFollower(now, Term, null, LostBecause.LeaseRanOut);
+        _reachability.Update(1 + Others(Eligible).Count(p => leadership.IsRecentlyActive(p, now)), Eligible.Count);
+        BecomeFollower(now, Term, null, StepDownReason.LeaseExpired);
     }
 
-    private void Confirm(TimeSpan now, Seat seat, long number, string from)
+    private void ConfirmRound(TimeSpan now, LeaderState leadership, long number, string from)
     {
-        if (seat.Rounds.Confirm(number, from) is not { } round || round.Confirmed.Count(_eligibility.Has) < _eligibility.Majority)
+        if (leadership.Rounds.Confirm(number, from) is not { } round || round.ConfirmedBy.Count(_eligibility.Contains) < _eligibility.Majority)
             return;
-        seat.Rounds.Settle(round);
-        _out.Events.Add(new RoundConfirmed(Term, round.Number, round.SentAt, round.Lease));
-        _reach.Answered(round.Confirmed.Count, round.Confirmed.Count);
-        if (round.Lease <= TimeSpan.Zero)
+        leadership.Rounds.Complete(round);
+        _outbox.Events.Add(new RoundConfirmed(Term, round.Number, round.SentAt, round.LeaseDuration));
+        _reachability.Update(round.ConfirmedBy.Count, round.ConfirmedBy.Count);
+        if (round.LeaseDuration <= TimeSpan.Zero)
             return;
-        seat.Confirmed(round);
-        Announce(now, seat);
+        leadership.RecordConfirmation(round);
+        AnnounceIfReady(now, leadership);
     }
 
     /// <summary>
     /// Raises <see cref="Elected"/> once the term's first entry is committed and a lease is confirmed.
     /// </summary>
-    private void Announce(TimeSpan now, Seat seat)
+    private void AnnounceIfReady(TimeSpan now, LeaderState leadership)
     {
-        if (seat.Announced || seat.Releasing || Commit < seat.FirstIndex || seat.ConfirmedAt is not { } anchor)
+        if (leadership.IsAnnounced || leadership.IsReleasing || Commit < leadership.FirstIndex || leadership.ConfirmedAt is not { } anchor)
             return;
         // Bringing the followers' logs up to date may have consumed most of the first lease.
-        if (now - anchor > seat.Bid.Lease / 2 && !seat.Refreshed)
+        if (now - anchor > leadership.Bid.LeaseDuration / 2 && !leadership.IsRefreshed)
         {
-            seat.Refreshed = true;
-            seat.ConfirmedAt = null;
-            Beat(now, Term, seat.Bid.Lease);
+            leadership.IsRefreshed = true;
+            leadership.ConfirmedAt = null;
+            SendHeartbeat(now, Term, leadership.Bid.LeaseDuration);
             return;
         }
 
-        seat.Announced = true;
-        if (_bid == seat.Bid)
+        leadership.IsAnnounced = true;
+        if (_bid == leadership.Bid)
             _bid = null;
-        _out.Events.Add(new Elected(Term, anchor, seat.Bid.Holder));
+        _outbox.Events.Add(new Elected(Term, anchor, leadership.Bid.Holder));
     }
 }

@@ -10,22 +10,22 @@ internal sealed partial class RaftState
     /// </summary>
     public Proposal MakeEligible(TimeSpan now, long term, string peer)
     {
-        if (!Leads || Term != term)
+        if (!IsLeader || Term != term)
             return Refusal.NotLeader;
         if (!_settings.Peers.Contains(peer))
             return Refusal.UnknownPeer;
-        if (_eligibility.Has(peer))
+        if (_eligibility.Contains(peer))
             return Refusal.AlreadyEligible;
-        var seat = _seat!;
+        var leadership = _leadership!;
         // Majorities of consecutive configurations overlap, but those of configurations two changes apart need not.
         // This also applies to the lease, which is guaranteed by a majority of the configuration that confirmed it.
-        if (_eligibility.ChangedAt > Commit || seat.CoveredEnd < seat.TrustEnd)
+        if (_eligibility.ChangedAt > Commit || leadership.CurrentConfigLeaseEnd < leadership.TrustEnd)
             return Refusal.ChangePending;
-        if (!seat.IsInReach(peer, now) || seat.Followers[peer].Match + _settings.MostEntries < Commit)
+        if (!leadership.IsRecentlyActive(peer, now) || leadership.Followers[peer].Match + _settings.MaxEntriesPerMessage < Commit)
             return Refusal.Behind;
         var proposal = Propose(now, term, EntryKind.Eligible, Encoding.UTF8.GetBytes(peer));
-        if (proposal.Taken)
-            seat.EligibilityChanged();
+        if (proposal.IsAccepted)
+            leadership.EligibilityChanged();
         return proposal;
     }
 }

@@ -5,29 +5,29 @@ namespace AspireElection.Stores.Quorum.Protocol;
 internal sealed partial class RaftState
 {
     /// <summary>The upper bound of the resend delay, which doubles after each attempt.</summary>
-    private static readonly TimeSpan LongestRepeatPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxResendDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// How long a release is resent, which far exceeds the time to reconnect. A peer that is partitioned for longer
     /// learns of it from the next candidate.
     /// </summary>
-    private static readonly TimeSpan LongestRepeating = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxResendDuration = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// The term that was lost while the driver still relied on it; negative if there is none.
     /// </summary>
     private long _lostTerm = -1;
-    private TimeSpan _lostLease;
-    private TimeSpan _repeatAt = TimeSpan.MaxValue;
-    private TimeSpan _repeatPause;
-    private TimeSpan _repeatEnd;
+    private TimeSpan _lostLeaseDuration;
+    private TimeSpan _resendReleaseAt = TimeSpan.MaxValue;
+    private TimeSpan _resendReleaseDelay;
+    private TimeSpan _resendReleaseUntil;
 
     /// <summary>
     /// Releases a term that was reported as lost, once the driver has stepped down. A peer with a higher
     /// term can depose the leader without winning a majority, and the voters would otherwise stay bound until the lease
     /// expires.
     /// </summary>
-    public void Disown(TimeSpan now, long term)
+    public void ReleaseLostTerm(TimeSpan now, long term)
     {
         if (_lostTerm < 0 || _lostTerm != term)
             return;
@@ -40,50 +40,50 @@ internal sealed partial class RaftState
             return;
         }
 
-        TellReleased(now, term, _lostLease);
+        AnnounceRelease(now, term, _lostLeaseDuration);
         if (Role == RaftRole.Follower)
-            PlanCampaign(now);
+            ScheduleCampaign(now);
     }
 
     /// <summary>Releases the lease on behalf of a leader whose process was observed to exit on its machine.</summary>
-    public void Bury(TimeSpan now, long term)
+    public void ReleaseForExitedLeader(TimeSpan now, long term)
     {
         if (term != Term || Leader is null || Leader == _settings.Self)
             return;
-        HearRelease(now, term);
-        SendReleased();
-        RepeatReleased(now, LongestRepeating);
+        HandleRelease(now, term);
+        BroadcastRelease();
+        ScheduleReleaseResend(now, MaxResendDuration);
     }
 
     /// <summary>Notifies all peers that this peer's term was released, unless the release is already known.</summary>
-    private void TellReleased(TimeSpan now, long term, TimeSpan lease)
+    private void AnnounceRelease(TimeSpan now, long term, TimeSpan leaseDuration)
     {
         if (!_promise.Release(term))
             return;
-        _out.Events.Add(new SeatVacated(term));
-        SendReleased();
-        RepeatReleased(now, lease);
+        _outbox.Events.Add(new LeaseVacated(term));
+        BroadcastRelease();
+        ScheduleReleaseResend(now, leaseDuration);
     }
 
-    private void SendReleased()
+    private void BroadcastRelease()
     {
         foreach (var peer in Others(_settings.Peers))
-            Send(new SeatReleased(_settings.Self, peer, _promise.Released));
+            Send(new LeaseReleased(_settings.Self, peer, _promise.ReleasedTerm));
     }
 
-    private void RepeatReleased(TimeSpan now, TimeSpan lease)
+    private void ScheduleReleaseResend(TimeSpan now, TimeSpan leaseDuration)
     {
-        _repeatPause = _settings.ResendPeriod;
-        _repeatAt = now + _repeatPause;
-        _repeatEnd = now + (lease < LongestRepeating ? lease : LongestRepeating);
+        _resendReleaseDelay = _settings.ResendInterval;
+        _resendReleaseAt = now + _resendReleaseDelay;
+        _resendReleaseUntil = now + (leaseDuration < MaxResendDuration ? leaseDuration : MaxResendDuration);
     }
 
-    private void RepeatReleasedIfDue(TimeSpan now)
+    private void ResendReleaseIfDue(TimeSpan now)
     {
-        if (now < _repeatAt)
+        if (now < _resendReleaseAt)
             return;
-        SendReleased();
-        _repeatPause = _repeatPause * 2 < LongestRepeatPause ? _repeatPause * 2 : LongestRepeatPause;
-        _repeatAt = now + _repeatPause > _repeatEnd ? TimeSpan.MaxValue : now + _repeatPause;
+        BroadcastRelease();
+        _resendReleaseDelay = _resendReleaseDelay * 2 < MaxResendDelay ? _resendReleaseDelay * 2 : MaxResendDelay;
+        _resendReleaseAt = now + _resendReleaseDelay > _resendReleaseUntil ? TimeSpan.MaxValue : now + _resendReleaseDelay;
     }
 }

@@ -5,157 +5,157 @@ internal sealed partial class RaftState
 {
     private Proposal Propose(TimeSpan now, long term, EntryKind kind, byte[] data)
     {
-        if (!Leads || Term != term)
+        if (!IsLeader || Term != term)
             return Refusal.NotLeader;
-        if (LastIndex - Commit >= _settings.MostUncommitted)
+        if (LastIndex - Commit >= _settings.MaxUncommittedEntries)
             return Refusal.Busy;
-        var seat = _seat!;
-        AddOwn(kind, data);
+        var leadership = _leadership!;
+        AppendAsLeader(kind, data);
         var index = LastIndex;
-        SendAll(now, seat);
-        Committed(now, seat);
+        BroadcastAppend(now, leadership);
+        MaybeCommit(now, leadership);
         return new Proposal(index, Refusal.None);
     }
 
-    private void AddOwn(EntryKind kind, byte[] data) => Add(new LogEntry(LastIndex + 1, Term, kind, data));
+    private void AppendAsLeader(EntryKind kind, byte[] data) => Add(new LogEntry(LastIndex + 1, Term, kind, data));
 
     private void Add(LogEntry entry)
     {
         _log.Add(entry);
-        _eligibility.Appended(entry);
+        _eligibility.OnAppended(entry);
     }
 
     /// <summary>
     /// Sends new entries to all reachable followers. These messages carry no lease; otherwise writes and resends would
     /// keep alive a leader that no longer renews.
     /// </summary>
-    private void SendAll(TimeSpan now, Seat seat)
+    private void BroadcastAppend(TimeSpan now, LeaderState leadership)
     {
         foreach (var peer in Others(_settings.Peers))
         {
-            if (seat.IsInReach(peer, now))
-                SendAppend(now, seat, peer, 0, TimeSpan.Zero);
+            if (leadership.IsRecentlyActive(peer, now))
+                SendAppend(now, leadership, peer, 0, TimeSpan.Zero);
         }
     }
 
-    private void SendAppend(TimeSpan now, Seat seat, string peer, long round, TimeSpan lease)
+    private void SendAppend(TimeSpan now, LeaderState leadership, string peer, long round, TimeSpan leaseDuration)
     {
-        var follower = seat.Followers[peer];
-        var sends = seat.IsInReach(peer, now);
+        var follower = leadership.Followers[peer];
+        var canSend = leadership.IsRecentlyActive(peer, now);
         var previous = follower.Next - 1;
         if (_log.TermAt(previous) is not { } previousTerm)
         {
-            if (sends)
-                SendSnapshot(now, seat, peer, follower);
+            if (canSend)
+                SendSnapshot(now, leadership, peer, follower);
             if (round == 0)
                 return;
             // The follower can still confirm the lease, through a heartbeat at index 0, which every log matches.
             previous = 0;
             previousTerm = 0;
-            sends = false;
+            canSend = false;
         }
 
-        var entries = sends && follower.TakesEntries
-            ? _log.From(follower.Next, _settings.MostEntries, _settings.MostBytes)
+        var entries = canSend && follower.CanSendEntries
+            ? _log.From(follower.Next, _settings.MaxEntriesPerMessage, _settings.MaxBytesPerMessage)
             : [];
         // This message cannot advance the follower's commit index beyond the entries that it carries.
-        var tells = Math.Min(Commit, previous + entries.Count);
-        if (round == 0 && entries.Count == 0 && tells <= follower.CommitSent)
+        var commitToSend = Math.Min(Commit, previous + entries.Count);
+        if (round == 0 && entries.Count == 0 && commitToSend <= follower.CommitSent)
             return;
-        follower.Sent(now, entries.Count, tells);
+        follower.RecordSent(now, entries.Count, commitToSend);
         if (entries.Count > 0)
-            ResendBy(seat, now + _settings.ResendPeriod);
-        var line = lease > TimeSpan.Zero ? Line : [];
-        Send(new Append(_settings.Self, peer, Term, previous, previousTerm, entries, Commit, round, lease, line));
+            ScheduleResend(leadership, now + _settings.ResendInterval);
+        var waitQueue = leaseDuration > TimeSpan.Zero ? WaitQueue : [];
+        Send(new AppendEntries(_settings.Self, peer, Term, previous, previousTerm, entries, Commit, round, leaseDuration, waitQueue));
     }
 
-    private void TakeAnswer(TimeSpan now, AppendAnswer answer)
+    private void HandleAppendResponse(TimeSpan now, AppendEntriesResponse response)
     {
-        if (answer.Term > Term)
+        if (response.Term > Term)
         {
-            BecomeFollower(now, answer.Term, null);
+            BecomeFollower(now, response.Term, null);
             return;
         }
 
-        if (_seat is not { } seat || answer.Term != Term)
+        if (_leadership is not { } leadership || response.Term != Term)
             return;
-        var follower = seat.Followers[answer.From];
-        follower.Heard(now);
-        if (answer.Matched)
+        var follower = leadership.Followers[response.From];
+        follower.RecordResponse(now);
+        if (response.Matched)
         {
-            follower.Matched(answer.Match);
-            Committed(now, seat);
+            follower.RecordMatch(response.Match);
+            MaybeCommit(now, leadership);
         }
-        else if (follower.Rejected(answer.Previous, answer.Hint))
+        else if (follower.TryDecrement(response.Previous, response.Hint))
         {
-            SendAppend(now, seat, answer.From, 0, TimeSpan.Zero);
+            SendAppend(now, leadership, response.From, 0, TimeSpan.Zero);
         }
 
-        if (_seat == seat && answer.Round > 0)
-            Confirm(now, seat, answer.Round, answer.From);
-        var isBehind = (follower.Next <= LastIndex && follower.TakesEntries) || follower.CommitSent < Commit;
-        if (_seat == seat && answer.Matched && isBehind)
-            SendAppend(now, seat, answer.From, 0, TimeSpan.Zero);
-        if (_seat == seat && seat.Releasing)
-            TryHandOver(now, seat);
+        if (_leadership == leadership && response.Round > 0)
+            ConfirmRound(now, leadership, response.Round, response.From);
+        var isBehind = (follower.Next <= LastIndex && follower.CanSendEntries) || follower.CommitSent < Commit;
+        if (_leadership == leadership && response.Matched && isBehind)
+            SendAppend(now, leadership, response.From, 0, TimeSpan.Zero);
+        if (_leadership == leadership && leadership.IsReleasing)
+            TryCompleteTransfer(now, leadership);
     }
 
     /// <summary>
     /// Advances the commit index to the last entry of the current term that a majority has stored. Entries from earlier
     /// terms are never committed by counting replicas (Raft paper, figure 8).
     /// </summary>
-    private void Committed(TimeSpan now, Seat seat)
+    private void MaybeCommit(TimeSpan now, LeaderState leadership)
     {
         for (var index = LastIndex; index > Commit && _log.TermAt(index) == Term; index--)
         {
-            var have = Eligible.Count(p => p == _settings.Self || seat.Followers[p].Match >= index);
-            if (have < _eligibility.Majority)
+            var replicas = Eligible.Count(p => p == _settings.Self || leadership.Followers[p].Match >= index);
+            if (replicas < _eligibility.Majority)
                 continue;
             Commit = index;
-            ResendBy(seat, now + _settings.ResendPeriod);
-            TellCommit(now, seat);
+            ScheduleResend(leadership, now + _settings.ResendInterval);
+            BroadcastCommit(now, leadership);
             break;
         }
 
-        Announce(now, seat);
+        AnnounceIfReady(now, leadership);
     }
 
     /// <summary>
     /// Sends the commit index immediately, because followers use their committed state to report the leader and to
     /// serve reads while there is none.
     /// </summary>
-    private void TellCommit(TimeSpan now, Seat seat)
+    private void BroadcastCommit(TimeSpan now, LeaderState leadership)
     {
-        foreach (var (peer, follower) in seat.Followers)
+        foreach (var (peer, follower) in leadership.Followers)
         {
-            if (seat.IsInReach(peer, now) && follower.CommitSent < Commit)
-                SendAppend(now, seat, peer, 0, TimeSpan.Zero);
+            if (leadership.IsRecentlyActive(peer, now) && follower.CommitSent < Commit)
+                SendAppend(now, leadership, peer, 0, TimeSpan.Zero);
         }
     }
 
-    private void ResendAll(TimeSpan now, Seat seat)
+    private void ResendAll(TimeSpan now, LeaderState leadership)
     {
-        seat.ResendAt = TimeSpan.MaxValue;
-        if (!seat.Announced)
-            ResendBy(seat, now + _settings.ResendPeriod);
-        foreach (var (peer, follower) in seat.Followers)
+        leadership.ResendAt = TimeSpan.MaxValue;
+        if (!leadership.IsAnnounced)
+            ScheduleResend(leadership, now + _settings.ResendInterval);
+        foreach (var (peer, follower) in leadership.Followers)
         {
-            if (!seat.IsInReach(peer, now))
+            if (!leadership.IsRecentlyActive(peer, now))
                 continue;
             if (follower.Match < LastIndex)
             {
-                ResendBy(seat, now + _settings.ResendPeriod);
-                if (now - follower.SentAt < _settings.ResendPeriod)
+                ScheduleResend(leadership, now + _settings.ResendInterval);
+                if (now - follower.SentAt < _settings.ResendInterval)
                     continue;
-                follower.StartAgain();
-                SendAppend(now, seat, peer, 0, TimeSpan.Zero);
+                follower.BecomeProbe();
+                SendAppend(now, leadership, peer, 0, TimeSpan.Zero);
             }
             else if (follower.CommitSent < Commit)
             {
-                SendAppend(now, seat, peer, 0, TimeSpan.Zero);
+                SendAppend(now, leadership, peer, 0, TimeSpan.Zero);
             }
         }
     }
 
-    private static void ResendBy(Seat seat, TimeSpan at) => seat.ResendAt = at < seat.ResendAt ? at : seat.ResendAt;
+    private static void ScheduleResend(LeaderState leadership, TimeSpan at) => leadership.ResendAt = at < leadership.ResendAt ? at : leadership.ResendAt;
 }

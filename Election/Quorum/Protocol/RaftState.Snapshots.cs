@@ -10,45 +10,45 @@ internal sealed partial class RaftState
     /// The last entry in the snapshot. It must already have been handed to the driver as committed.
     /// </param>
     /// <param name="data">
-    /// The serialized state machine, restored after a restart or on a follower (<see cref="Ready.Restores"/>).
+    /// The serialized state machine, restored after a restart or on a follower (<see cref="Ready.RestoresSnapshot"/>).
     /// </param>
     public void Compact(long index, byte[] data)
     {
-        if (index > _out.AppliedTo)
-            throw new ArgumentOutOfRangeException(nameof(index), index, $"Only entries up to {_out.AppliedTo} have been applied to the state machine.");
+        if (index > _outbox.AppliedIndex)
+            throw new ArgumentOutOfRangeException(nameof(index), index, $"Only entries up to {_outbox.AppliedIndex} have been applied to the state machine.");
         if (index <= _log.SnapshotIndex)
             return;
         var snapshot = new Snapshot(index, _log[index].Term, _eligibility.At(index), data);
         _log.Compact(snapshot);
         _eligibility.Compact(index);
-        _out.Store(snapshot);
+        _outbox.Store(snapshot);
     }
 
-    private void SendSnapshot(TimeSpan now, Seat seat, string peer, Progress follower)
+    private void SendSnapshot(TimeSpan now, LeaderState leadership, string peer, Progress follower)
     {
         // Snapshots are large, so they are not resent with every heartbeat.
-        if (follower.SnapshotSentAt > TimeSpan.MinValue && now - follower.SnapshotSentAt < _settings.ResendPeriod * 4)
+        if (follower.SnapshotSentAt > TimeSpan.MinValue && now - follower.SnapshotSentAt < _settings.ResendInterval * 4)
             return;
-        follower.SentSnapshot(now);
-        ResendBy(seat, now + (_settings.ResendPeriod * 4));
+        follower.RecordSnapshotSent(now);
+        ScheduleResend(leadership, now + (_settings.ResendInterval * 4));
         Send(new InstallSnapshot(_settings.Self, peer, Term, _log.Snapshot!));
     }
 
-    private void Install(TimeSpan now, InstallSnapshot install)
+    private void HandleInstallSnapshot(TimeSpan now, InstallSnapshot install)
     {
-        if (!Accept(now, install))
+        if (!AcceptLeader(now, install))
             return;
         var snapshot = install.Snapshot;
         if (snapshot.Index > Commit)
         {
-            _log.StartFrom(snapshot);
-            _eligibility.StartOver(snapshot.Eligible);
+            _log.Restore(snapshot);
+            _eligibility.Reset(snapshot.Eligible);
             foreach (var entry in _log.From(_log.FirstIndex))
-                _eligibility.Appended(entry);
+                _eligibility.OnAppended(entry);
             Commit = snapshot.Index;
-            _out.Restore(snapshot);
+            _outbox.Restore(snapshot);
         }
 
-        Send(new AppendAnswer(_settings.Self, install.From, Term, Matched: true, Commit, 0, 0, 0));
+        Send(new AppendEntriesResponse(_settings.Self, install.From, Term, Matched: true, Commit, 0, 0, 0));
     }
 }

@@ -7,82 +7,82 @@ internal sealed partial class RaftState
     /// Releases the lease; the driver must already have stepped down. The best waiting peer is brought up to date and
     /// sent <see cref="TimeoutNow"/>, and all others are notified of the release. If no peer is waiting, or the best
     /// does not respond within <see cref="RaftSettings.CampaignTimeout"/>, the lease simply becomes free.
-    /// <see cref="Lost"/> is raised on completion.
+    /// <see cref="LeadershipLost"/> is raised on completion.
     /// </summary>
     /// <returns>False if this peer does not lead that term or is already releasing it.</returns>
     public bool Transfer(TimeSpan now, long term)
     {
-        if (_seat is not { Releasing: false } seat || seat.Term != term)
+        if (_leadership is not { IsReleasing: false } leadership || leadership.Term != term)
             return false;
-        GiveBack(now, seat, _settings.CampaignTimeout);
+        StartTransfer(now, leadership, _settings.CampaignTimeout);
         return true;
     }
 
-    private void GiveBack(TimeSpan now, Seat seat, TimeSpan within)
+    private void StartTransfer(TimeSpan now, LeaderState leadership, TimeSpan timeout)
     {
-        seat.ReleaseBy = now + within;
-        seat.ChooseAt = now + _settings.Slot;
+        leadership.TransferDeadline = now + timeout;
+        leadership.ChooseSuccessorAt = now + _settings.Slot;
         // Discard rounds that were just confirmed as well; reporting them would extend the driver's trust window.
-        seat.Rounds.Clear();
-        _out.Events.RemoveAll(e => e is RoundConfirmed);
-        AddOwn(EntryKind.Released, []);
-        SendAll(now, seat);
-        Committed(now, seat);
-        TryHandOver(now, seat);
+        leadership.Rounds.Clear();
+        _outbox.Events.RemoveAll(e => e is RoundConfirmed);
+        AppendAsLeader(EntryKind.Released, []);
+        BroadcastAppend(now, leadership);
+        MaybeCommit(now, leadership);
+        TryCompleteTransfer(now, leadership);
     }
 
-    private void TryHandOver(TimeSpan now, Seat seat)
+    private void TryCompleteTransfer(TimeSpan now, LeaderState leadership)
     {
         // Responses carry each peer's candidacy, so one still in flight may reveal a better successor.
-        if (now < seat.ChooseAt && Others(_settings.Peers).Any(p => seat.IsInReach(p, now) && !IsUpToDate(seat, p)))
+        if (now < leadership.ChooseSuccessorAt && Others(_settings.Peers).Any(p => leadership.IsRecentlyActive(p, now) && !IsUpToDate(leadership, p)))
             return;
-        var successor = BestSuccessor(now, seat, upToDate: false);
-        if (successor is null ? Commit == LastIndex : IsUpToDate(seat, successor))
-            HandOver(now, seat, successor);
+        var successor = BestSuccessor(now, leadership, upToDate: false);
+        if (successor is null ? Commit == LastIndex : IsUpToDate(leadership, successor))
+            CompleteTransfer(now, leadership, successor);
     }
 
-    private string? BestSuccessor(TimeSpan now, Seat seat, bool upToDate) => Line
+    private string? BestSuccessor(TimeSpan now, LeaderState leadership, bool upToDate) => WaitQueue
         .Select(s => s.Id)
-        .FirstOrDefault(p => (p == _settings.Self || seat.IsInReach(p, now)) && (!upToDate || IsUpToDate(seat, p)));
+        .FirstOrDefault(p => (p == _settings.Self || leadership.IsRecentlyActive(p, now)) && (!upToDate || IsUpToDate(leadership, p)));
 
-    private bool IsUpToDate(Seat seat, string peer) => peer == _settings.Self || seat.Followers[peer].Match == LastIndex;
+    private bool IsUpToDate(LeaderState leadership, string peer) => peer == _settings.Self || leadership.Followers[peer].Match == LastIndex;
 
-    private void HandOver(TimeSpan now, Seat seat, string? successor)
+    private void CompleteTransfer(TimeSpan now, LeaderState leadership, string? successor)
     {
-        foreach (var peer in seat.Followers.Keys)
+        foreach (var peer in leadership.Followers.Keys)
         {
             Send(peer == successor
                 ? new TimeoutNow(_settings.Self, peer, Term)
-                : new SeatReleased(_settings.Self, peer, Term));
+                : new LeaseReleased(_settings.Self, peer, Term));
         }
 
         _promise.Release(Term);
-        BecomeFollower(now, Term, null, LostBecause.Released);
-        _out.Events.Add(new SeatVacated(Term));
-        RepeatReleased(now, seat.Bid.Lease);
+        BecomeFollower(now, Term, null, StepDownReason.Released);
+        _outbox.Events.Add(new LeaseVacated(Term));
+        ScheduleReleaseResend(now, leadership.Bid.LeaseDuration);
         // The best successor is another candidacy at this peer, which still needs a new term.
         if (successor == _settings.Self)
             StartVote(now);
     }
 
-    private void HearRelease(TimeSpan now, long term)
+    private void HandleRelease(TimeSpan now, long term)
     {
-        var bound = _promise.HoldsAt(now);
+        var wasBound = _promise.IsActiveAt(now);
         if (!_promise.Release(term))
             return;
         // A late response to an old campaign may have raised this peer's term while it was still bound by the promise,
         // so its campaign must be rescheduled in that case too.
         if (term >= Term)
             BecomeFollower(now, term, null);
-        else if (bound && Role == RaftRole.Follower)
-            PlanCampaign(now);
-        _out.Events.Add(new SeatVacated(term));
+        else if (wasBound && Role == RaftRole.Follower)
+            ScheduleCampaign(now);
+        _outbox.Events.Add(new LeaseVacated(term));
     }
 
-    private void StandAtOnce(TimeSpan now, TimeoutNow told)
+    private void HandleTimeoutNow(TimeSpan now, TimeoutNow message)
     {
-        HearRelease(now, told.Term);
-        if (told.Term == Term && _bid is not null && IsEligible)
+        HandleRelease(now, message.Term);
+        if (message.Term == Term && _bid is not null && IsEligible)
             StartVote(now);
     }
 }

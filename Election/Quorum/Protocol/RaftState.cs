@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// </summary>
 /// <remarks>
 /// It differs from the paper in three ways. A follower that confirms a heartbeat with a lease grants no vote until the
-/// lease expires or is released. A leader sends heartbeats only on request (<see cref="Beat"/>), so a term
+/// lease expires or is released. A leader sends heartbeats only on request (<see cref="SendHeartbeat"/>), so a term
 /// ends if it is not renewed. Only peers with a waiting candidacy campaign.
 /// </remarks>
 internal sealed partial class RaftState
@@ -18,8 +18,8 @@ internal sealed partial class RaftState
     private readonly Eligibility _eligibility;
     private readonly LeasePromise _promise;
     private readonly WaitingPeers _waiting;
-    private readonly Outbox _out = new();
-    private readonly Reachability _reach;
+    private readonly Outbox _outbox = new();
+    private readonly Reachability _reachability;
 
     private string? _vote;
     private Bid? _bid;
@@ -38,19 +38,19 @@ internal sealed partial class RaftState
         _log = new RaftLog(restored.Snapshot, restored.Entries);
         _eligibility = new Eligibility(restored.Snapshot?.Eligible ?? settings.InitialEligible ?? settings.Peers);
         foreach (var entry in _log.From(_log.FirstIndex))
-            _eligibility.Appended(entry);
+            _eligibility.OnAppended(entry);
         // The peer may have crashed between persisting an entry and persisting its term.
         Term = Math.Max(restored.HardState?.Term ?? 0, _log.LastTerm);
-        _vote = restored.HardState is { } hard && hard.Term == Term ? hard.Vote : null;
+        _vote = restored.HardState is { } hardState && hardState.Term == Term ? hardState.Vote : null;
         _promise = new LeasePromise(Term, restored.HardState?.Promised ?? TimeSpan.Zero, now);
         // A release entry is valid even if uncommitted, because it is appended only after the leader has stepped down.
         foreach (var entry in _log.From(_log.FirstIndex).Where(e => e.Kind == EntryKind.Released))
             _promise.Release(entry.Term);
         _waiting = new WaitingPeers(settings.Self);
-        _reach = new Reachability(_out);
-        HasForgotten = restored.Forgotten;
+        _reachability = new Reachability(_outbox);
+        HasLostState = restored.HasLostState;
         Commit = _log.SnapshotIndex;
-        _out.StartAt(Commit, restored.HardState);
+        _outbox.StartAt(Commit, restored.HardState);
     }
 
     public RaftRole Role { get; private set; }
@@ -68,69 +68,69 @@ internal sealed partial class RaftState
     /// <summary>The voters according to the latest configuration in the log.</summary>
     public IReadOnlyCollection<string> Eligible => _eligibility.Current;
 
-    public bool IsEligible => _eligibility.Has(_settings.Self) && !HasForgotten;
+    public bool IsEligible => _eligibility.Contains(_settings.Self) && !HasLostState;
 
     /// <summary>
     /// Whether this peer lost its persisted state and so neither votes nor campaigns. See
-    /// <see cref="RestoredState.Forgotten"/>.
+    /// <see cref="RestoredState.HasLostState"/>.
     /// </summary>
-    public bool HasForgotten { get; private set; }
+    public bool HasLostState { get; private set; }
 
     /// <summary>
     /// Whether this peer has raised <see cref="Elected"/> for its term and has not started to release it.
     /// </summary>
-    public bool Leads => _seat is { Announced: true, Releasing: false };
+    public bool IsLeader => _leadership is { IsAnnounced: true, IsReleasing: false };
 
     /// <summary>The peers known to be waiting for leadership, including this one, best first.</summary>
-    public IReadOnlyList<WaitingPeer> Line => _waiting.InOrder(_bid, Eligible);
+    public IReadOnlyList<WaitingPeer> WaitQueue => _waiting.InOrder(_bid, Eligible);
 
     /// <summary>When <see cref="Tick"/> is next due; <see cref="TimeSpan.MaxValue"/> if nothing is scheduled.</summary>
     public TimeSpan WakeAt
     {
         get
         {
-            if (_seat is { } seat)
-                return seat.WakeAt;
-            return MayStand && _campaignAt < _repeatAt ? _campaignAt : _repeatAt;
+            if (_leadership is { } leadership)
+                return leadership.WakeAt;
+            return CanCampaign && _campaignAt < _resendReleaseAt ? _campaignAt : _resendReleaseAt;
         }
     }
 
-    private bool MayStand => (_bid is not null || _standsForOthers) && IsEligible;
+    private bool CanCampaign => (_bid is not null || _isInterimCandidate) && IsEligible;
 
     /// <summary>Processes a message that the transport has authenticated.</summary>
     public void Step(TimeSpan now, RaftMessage message)
     {
         if (message.To != _settings.Self || message.From == _settings.Self || !_settings.Peers.Contains(message.From))
             return;
-        _waiting.Heard(message.From, message.BidPriority, message.BidName);
+        _waiting.Update(message.From, message.BidPriority, message.BidName);
         switch (message)
         {
             case PreVoteRequest request:
-                AnswerPreVote(now, request);
+                HandlePreVoteRequest(now, request);
                 break;
-            case PreVoteAnswer answer:
-                CountPreVote(now, answer);
+            case PreVoteResponse response:
+                HandlePreVoteResponse(now, response);
                 break;
             case VoteRequest request:
-                AnswerVote(now, request);
+                HandleVoteRequest(now, request);
                 break;
-            case VoteAnswer answer:
-                CountVote(now, answer);
+            case VoteResponse response:
+                HandleVoteResponse(now, response);
                 break;
-            case Append append:
-                Follow(now, append);
+            case AppendEntries append:
+                HandleAppendEntries(now, append);
                 break;
             case InstallSnapshot install:
-                Install(now, install);
+                HandleInstallSnapshot(now, install);
                 break;
-            case AppendAnswer answer:
-                TakeAnswer(now, answer);
+            case AppendEntriesResponse response:
+                HandleAppendResponse(now, response);
                 break;
-            case TimeoutNow told:
-                StandAtOnce(now, told);
+            case TimeoutNow notice:
+                HandleTimeoutNow(now, notice);
                 break;
-            case SeatReleased told:
-                HearRelease(now, told.Term);
+            case LeaseReleased notice:
+                HandleRelease(now, notice.Term);
                 break;
         }
     }
@@ -138,30 +138,30 @@ internal sealed partial class RaftState
     /// <summary>Processes the timers that are due. May be called at any time.</summary>
     public void Tick(TimeSpan now)
     {
-        if (_seat is { } seat)
+        if (_leadership is { } leadership)
         {
-            Lead(now, seat);
+            TickLeader(now, leadership);
             return;
         }
 
-        RepeatReleasedIfDue(now);
-        if (MayStand && now >= _campaignAt)
-            StandAgain(now);
+        ResendReleaseIfDue(now);
+        if (CanCampaign && now >= _campaignAt)
+            OnElectionTimeout(now);
     }
 
     /// <summary>
     /// Sets the candidacy that this peer campaigns for, until <see cref="Withdraw"/> is called or <see cref="Elected"/>
     /// is raised. After an election, the driver calls this again if other candidacies are waiting.
     /// </summary>
-    public void Stand(TimeSpan now, Bid bid)
+    public void SubmitBid(TimeSpan now, Bid bid)
     {
-        var stood = _bid;
+        var previous = _bid;
         _bid = bid;
-        _standsForOthers = false;
-        if (stood is null && _seat is null)
-            PlanCampaign(now);
-        if (stood?.Priority != bid.Priority || stood.Name != bid.Name)
-            TellLeader();
+        _isInterimCandidate = false;
+        if (previous is null && _leadership is null)
+            ScheduleCampaign(now);
+        if (previous?.Priority != bid.Priority || previous.Name != bid.Name)
+            NotifyLeader();
     }
 
     /// <summary>Withdraws this peer's candidacy. A term that was won but not yet announced is released.</summary>
@@ -170,11 +170,11 @@ internal sealed partial class RaftState
         if (_bid is null)
             return;
         _bid = null;
-        if (_seat is { Announced: false })
+        if (_leadership is { IsAnnounced: false })
             Transfer(now, Term);
-        else if (_seat is null)
+        else if (_leadership is null)
             BecomeFollower(now, Term, Leader);
-        TellLeader();
+        NotifyLeader();
     }
 
     /// <summary>
@@ -183,21 +183,21 @@ internal sealed partial class RaftState
     public Proposal Propose(TimeSpan now, long term, byte[] data) => Propose(now, term, EntryKind.Command, data);
 
     /// <summary>Returns the work accumulated since the last call, or null if there is none.</summary>
-    public Ready? TakeReady() => _out.Take(_log, Commit, new HardState(Term, _vote, _promise.Longest));
+    public Ready? TakeReady() => _outbox.TakeReady(_log, Commit, new HardState(Term, _vote, _promise.MaxDuration));
 
     private void Send(RaftMessage message)
     {
         var bid = IsEligible ? _bid : null;
-        _out.Messages.Add(message with { BidPriority = bid?.Priority, BidName = bid?.Name ?? string.Empty });
+        _outbox.Messages.Add(message with { BidPriority = bid?.Priority, BidName = bid?.Name ?? string.Empty });
     }
 
-    private void TellLeader()
+    private void NotifyLeader()
     {
         if (Leader is { } leader && leader != _settings.Self)
-            Send(new Waits(_settings.Self, leader, Term));
+            Send(new CandidacyChanged(_settings.Self, leader, Term));
     }
 
-    private void BecomeFollower(TimeSpan now, long term, string? leader, LostBecause because = LostBecause.HigherTerm)
+    private void BecomeFollower(TimeSpan now, long term, string? leader, StepDownReason reason = StepDownReason.HigherTerm)
     {
         if (term > Term)
         {
@@ -208,15 +208,15 @@ internal sealed partial class RaftState
         Role = RaftRole.Follower;
         Leader = leader;
         _campaign = null;
-        _standsForOthers = false;
+        _isInterimCandidate = false;
         if (leader is not null)
-            _repeatAt = TimeSpan.MaxValue;
-        if (_seat is { } seat)
+            _resendReleaseAt = TimeSpan.MaxValue;
+        if (_leadership is { } leadership)
         {
-            _seat = null;
-            Leave(now, seat, because);
+            _leadership = null;
+            EndLeadership(now, leadership, reason);
         }
 
-        PlanCampaign(now);
+        ScheduleCampaign(now);
     }
 }

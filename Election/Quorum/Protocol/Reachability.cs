@@ -6,23 +6,23 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// </summary>
 internal sealed class Reachability(Outbox outbox)
 {
-    private int? _missing;
+    private int? _reachableWithoutMajority;
 
-    public void Answered(int reachable, int eligible)
+    public void Update(int reachable, int eligible)
     {
         if (reachable > eligible / 2)
         {
-            if (_missing is not null)
-                outbox.Events.Add(new MajorityBack());
-            _missing = null;
+            if (_reachableWithoutMajority is not null)
+                outbox.Events.Add(new MajorityRestored());
+            _reachableWithoutMajority = null;
         }
-        else if (_missing != reachable)
+        else if (_reachableWithoutMajority != reachable)
         {
-            _missing = reachable;
-            outbox.Events.Add(new MajorityMissing(reachable, eligible));
+            _reachableWithoutMajority = reachable;
+            outbox.Events.Add(new MajorityLost(reachable, eligible));
         }
     }
 
     /// <summary>Records a message from a leader, which implies that a majority is or just was reachable.</summary>
-    public void LeaderHeard() => Answered(1, 1);
+    public void OnLeaderContact() => Update(1, 1);
 }

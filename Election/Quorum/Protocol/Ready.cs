@@ -18,14 +18,14 @@ internal sealed record Ready
     /// Whether the snapshot came from the leader. If so, the state machine is restored from it before
     /// <see cref="Committed"/> is applied.
     /// </summary>
-    public bool Restores { get; init; }
+    public bool RestoresSnapshot { get; init; }
 
     /// <summary>
     /// The index from which persisted entries are replaced by <see cref="Entries"/>; null if the log is unchanged.
     /// </summary>
-    public long? CutFrom { get; init; }
+    public long? TruncateFrom { get; init; }
 
-    /// <summary>The entries to persist, starting at index <see cref="CutFrom"/>.</summary>
+    /// <summary>The entries to persist, starting at index <see cref="TruncateFrom"/>.</summary>
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 
     /// <summary>The messages to send once the hard state, snapshot and entries are on disk.</summary>
@@ -39,5 +39,5 @@ internal sealed record Ready
     /// <summary>The events to handle after all other work in the batch.</summary>
     public IReadOnlyList<RaftEvent> Events { get; init; } = [];
 
-    public bool MustStore => HardState is not null || Snapshot is not null || CutFrom is not null;
+    public bool MustPersist => HardState is not null || Snapshot is not null || TruncateFrom is not null;
 }

@@ -1,15 +1,15 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>One heartbeat round and the peers that confirmed it.</summary>
-internal sealed class Round(long number, TimeSpan sentAt, TimeSpan lease)
+internal sealed class Round(long number, TimeSpan sentAt, TimeSpan leaseDuration)
 {
     public long Number => number;
 
     public TimeSpan SentAt => sentAt;
 
-    public TimeSpan Lease => lease;
+    public TimeSpan LeaseDuration => leaseDuration;
 
-    public HashSet<string> Confirmed { get; } = [];
+    public HashSet<string> ConfirmedBy { get; } = [];
 }
 
 /// <summary>
@@ -18,16 +18,16 @@ internal sealed class Round(long number, TimeSpan sentAt, TimeSpan lease)
 /// </summary>
 internal sealed class Rounds
 {
-    private const int MostOpen = 16;
+    private const int MaxOpenRounds = 16;
 
     private readonly List<Round> _open = [];
-    private long _last;
+    private long _lastNumber;
 
-    public Round Open(TimeSpan now, TimeSpan lease)
+    public Round Open(TimeSpan now, TimeSpan leaseDuration)
     {
-        if (_open.Count == MostOpen)
+        if (_open.Count == MaxOpenRounds)
             _open.RemoveAt(0);
-        var round = new Round(++_last, now, lease);
+        var round = new Round(++_lastNumber, now, leaseDuration);
         _open.Add(round);
         return round;
     }
@@ -36,11 +36,11 @@ internal sealed class Rounds
     public Round? Confirm(long number, string from)
     {
         var round = _open.Find(r => r.Number == number);
-        round?.Confirmed.Add(from);
+        round?.ConfirmedBy.Add(from);
         return round;
     }
 
-    public void Settle(Round round) => _open.Remove(round);
+    public void Complete(Round round) => _open.Remove(round);
 
     public void Clear() => _open.Clear();
 }

@@ -5,11 +5,11 @@ internal sealed class WaitingPeers(string self)
 {
     private readonly Dictionary<string, WaitingPeer?> _known = [];
 
-    public void Heard(string peer, int? priority, string name) =>
+    public void Update(string peer, int? priority, string name) =>
         _known[peer] = priority is null ? null : new WaitingPeer(peer, priority.Value) { Name = name };
 
     /// <summary>Adopts the leader's wait queue for every peer except the leader and this one.</summary>
-    public void Told(IReadOnlyList<WaitingPeer> line, IEnumerable<string> peers, string leader)
+    public void UpdateFromLeader(IReadOnlyList<WaitingPeer> queue, IEnumerable<string> peers, string leader)
     {
         foreach (var peer in peers)
         {
@@ -17,7 +17,7 @@ internal sealed class WaitingPeers(string self)
                 _known[peer] = null;
         }
 
-        foreach (var waiting in line)
+        foreach (var waiting in queue)
         {
             if (waiting.Id != self && waiting.Id != leader)
                 _known[waiting.Id] = waiting;
@@ -44,17 +44,17 @@ internal sealed class WaitingPeers(string self)
 
     public IReadOnlyList<WaitingPeer> InOrder(Bid? own, IReadOnlyCollection<string> eligible)
     {
-        var line = new List<WaitingPeer>();
+        var queue = new List<WaitingPeer>();
         foreach (var peer in eligible)
         {
             if (peer == self && own is not null)
-                line.Add(new WaitingPeer(self, own.Priority) { Name = own.Name });
+                queue.Add(new WaitingPeer(self, own.Priority) { Name = own.Name });
             else if (peer != self && _known.GetValueOrDefault(peer) is { } other)
-                line.Add(other);
+                queue.Add(other);
         }
 
-        line.Sort(static (a, b) => IsBetter(a, b) ? -1 : 1);
-        return line;
+        queue.Sort(static (a, b) => IsBetter(a, b) ? -1 : 1);
+        return queue;
     }
 
     private static bool IsBetter(WaitingPeer one, WaitingPeer other) =>

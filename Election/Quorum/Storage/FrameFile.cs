@@ -15,7 +15,7 @@ namespace AspireElection.Stores.Quorum.Storage;
 internal sealed class FrameFile : IDisposable
 {
     /// <summary>The maximum content size of a frame. A larger length indicates corruption.</summary>
-    public const int Largest = 16 * 1024 * 1024;
+    public const int MaxContentSize = 16 * 1024 * 1024;
 
     private const int HeaderSize = 16;
     private const uint Magic = 0x31_51_45_41; // "AEQ1"
@@ -29,11 +29,11 @@ internal sealed class FrameFile : IDisposable
     /// <summary>Opens or creates the file and reads all frames.</summary>
     /// <param name="path">The file path.</param>
     /// <param name="frames">The contents of the frames, oldest first.</param>
-    /// <param name="cutOff">The number of bytes of a torn last frame that were truncated.</param>
+    /// <param name="truncatedBytes">The number of bytes of a torn last frame that were truncated.</param>
     /// <exception cref="InvalidDataException">
     /// The file is corrupt before its last frame. The message gives the offset.
     /// </exception>
-    public static FrameFile Open(string path, out IReadOnlyList<byte[]> frames, out long cutOff)
+    public static FrameFile Open(string path, out IReadOnlyList<byte[]> frames, out long truncatedBytes)
     {
         var stream = SharedFile.Retry(() => new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0));
         try
@@ -48,10 +48,10 @@ internal sealed class FrameFile : IDisposable
                 end += HeaderSize + content.Length;
             }
 
-            cutOff = bytes.Length - end;
-            if (cutOff > 0)
+            truncatedBytes = bytes.Length - end;
+            if (truncatedBytes > 0)
             {
-                if (IsFollowed(bytes.AsSpan(end + 1)))
+                if (ContainsIntactFrame(bytes.AsSpan(end + 1)))
                     throw new InvalidDataException($"it is damaged at byte {end}, and intact records follow");
                 stream.SetLength(end);
             }
@@ -101,7 +101,7 @@ internal sealed class FrameFile : IDisposable
 
     private static byte[] Frame(ReadOnlySpan<byte> content)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(content.Length, Largest);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(content.Length, MaxContentSize);
         var frame = new byte[HeaderSize + content.Length];
         BinaryPrimitives.WriteUInt32LittleEndian(frame, Magic);
         BinaryPrimitives.WriteInt32LittleEndian(frame.AsSpan(4), content.Length);
@@ -123,7 +123,7 @@ internal sealed class FrameFile : IDisposable
         }
 
         var length = BinaryPrimitives.ReadInt32LittleEndian(bytes[4..]);
-        if (length is < 0 or > Largest || bytes.Length - HeaderSize < length)
+        if (length is < 0 or > MaxContentSize || bytes.Length - HeaderSize < length)
             return null;
         var content = bytes.Slice(HeaderSize, length);
         return BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]) == Checksum(content) ? content.ToArray() : null;
@@ -133,7 +133,7 @@ internal sealed class FrameFile : IDisposable
     /// Whether an intact frame starts anywhere in the span. None can follow a torn write, because each frame is flushed
     /// before the next is written.
     /// </summary>
-    private static bool IsFollowed(ReadOnlySpan<byte> bytes)
+    private static bool ContainsIntactFrame(ReadOnlySpan<byte> bytes)
     {
         for (var at = 0; at < bytes.Length; at++)
         {

@@ -14,12 +14,12 @@ internal sealed class GroupLog : IDisposable
     /// <summary>
     /// The file size above which the file may be rewritten. Hard state changes grow it even without new entries.
     /// </summary>
-    private const long LongestFile = 8 * 1024 * 1024;
+    private const long RewriteThreshold = 8 * 1024 * 1024;
 
     private readonly string _path;
     private readonly byte[] _header;
     private readonly List<LogEntry> _entries = [];
-    private HardState? _hard;
+    private HardState? _hardState;
     private Snapshot? _snapshot;
     private FrameFile? _file;
     private long _liveBytes;
@@ -30,27 +30,27 @@ internal sealed class GroupLog : IDisposable
         _header = header;
     }
 
-    private enum Part : byte
+    private enum RecordKind : byte
     {
         End,
         HardState,
-        Cut,
+        Truncate,
         Entry,
         Snapshot,
     }
 
     /// <summary>The state read from disk.</summary>
-    public RestoredState Restored => new(_hard, _snapshot, [.. _entries]) { Forgotten = Forgotten };
+    public RestoredState Restored => new(_hardState, _snapshot, [.. _entries]) { HasLostState = HasLostState };
 
     /// <summary>
     /// Whether the log was found corrupt and no leader has brought this peer up to date since. A marker file next to
     /// the log preserves this when the log is moved away, because an empty peer that voted immediately could elect a
     /// second leader.
     /// </summary>
-    public bool Forgotten { get; private set; }
+    public bool HasLostState { get; private set; }
 
     /// <summary>The number of bytes of a torn write that were truncated when the log was opened.</summary>
-    public long CutOff { get; private set; }
+    public long TruncatedBytes { get; private set; }
 
     public long LastIndex => _entries.Count > 0 ? _entries[^1].Index : _snapshot?.Index ?? 0;
 
@@ -83,7 +83,7 @@ internal sealed class GroupLog : IDisposable
         }));
         try
         {
-            log.Forgotten = File.Exists(log.MarkPath);
+            log.HasLostState = File.Exists(log.MarkerPath);
             if (File.Exists(path))
             {
                 log.Load();
@@ -96,11 +96,11 @@ internal sealed class GroupLog : IDisposable
         catch (InvalidDataException damaged)
         {
             log.Dispose();
-            log.Mark();
+            log.WriteMarker();
             throw new StoreUnavailableException(
                 $"quorum: the log '{path}' cannot be used: {damaged.Message}. Make sure that all other peers are running and one of them is the leader, then move this file away "
                 + "and restart this node: it will recover its state from them and will not vote until it has. "
-                + $"Only if no peer has a log left, also delete the file '{Path.GetFileName(log.MarkPath)}' next to it",
+                + $"Only if no peer has a log left, also delete the file '{Path.GetFileName(log.MarkerPath)}' next to it",
                 damaged);
         }
         catch
@@ -113,8 +113,8 @@ internal sealed class GroupLog : IDisposable
     /// <summary>Persists the changes in a <see cref="Ready"/> batch. They are durable when this returns.</summary>
     public void Store(Ready ready)
     {
-        Remember(ready);
-        if (ready.Snapshot is not null || _file is null || (_file.Length > LongestFile && _file.Length > _liveBytes * 4))
+        ApplyInMemory(ready);
+        if (ready.Snapshot is not null || _file is null || (_file.Length > RewriteThreshold && _file.Length > _liveBytes * 4))
         {
             Rewrite();
             return;
@@ -122,52 +122,52 @@ internal sealed class GroupLog : IDisposable
 
         _file.Append(Bytes.Write(w =>
         {
-            if (ready.HardState is { } hard)
-                WriteHard(w, hard);
-            if (ready.CutFrom is { } cut)
+            if (ready.HardState is { } hardState)
+                WriteHardState(w, hardState);
+            if (ready.TruncateFrom is { } truncateFrom)
             {
-                w.Write((byte)Part.Cut);
-                w.Write(cut);
+                w.Write((byte)RecordKind.Truncate);
+                w.Write(truncateFrom);
             }
 
             foreach (var entry in ready.Entries)
                 WriteEntry(w, entry);
-            w.Write((byte)Part.End);
+            w.Write((byte)RecordKind.End);
         }));
     }
 
     /// <summary>
     /// Removes the corruption marker after a leader has brought this peer up to date, so that it may vote again.
     /// </summary>
-    public void BroughtUpToDate()
+    public void MarkRecovered()
     {
-        SharedFile.Delete(MarkPath);
+        SharedFile.Delete(MarkerPath);
         FolderSync.Flush(Path.GetDirectoryName(_path)!);
-        Forgotten = false;
+        HasLostState = false;
     }
 
     public void Dispose() => _file?.Dispose();
 
-    private string MarkPath => Path.Combine(Path.GetDirectoryName(_path)!, "forgotten");
+    private string MarkerPath => Path.Combine(Path.GetDirectoryName(_path)!, "forgotten");
 
-    private void Mark()
+    private void WriteMarker()
     {
-        using (var mark = SharedFile.Retry(() => new FileStream(MarkPath, FileMode.OpenOrCreate, FileAccess.Write)))
-            mark.Flush(flushToDisk: true);
+        using (var marker = SharedFile.Retry(() => new FileStream(MarkerPath, FileMode.OpenOrCreate, FileAccess.Write)))
+            marker.Flush(flushToDisk: true);
         FolderSync.Flush(Path.GetDirectoryName(_path)!);
     }
 
-    private void Remember(Ready ready)
+    private void ApplyInMemory(Ready ready)
     {
-        _hard = ready.HardState ?? _hard;
+        _hardState = ready.HardState ?? _hardState;
         if (ready.Snapshot is { } snapshot)
         {
             _snapshot = snapshot;
             _entries.RemoveAll(e => e.Index <= snapshot.Index);
         }
 
-        if (ready.CutFrom is { } cut)
-            _entries.RemoveAll(e => e.Index >= cut);
+        if (ready.TruncateFrom is { } truncateFrom)
+            _entries.RemoveAll(e => e.Index >= truncateFrom);
         _entries.AddRange(ready.Entries);
     }
 
@@ -180,19 +180,19 @@ internal sealed class GroupLog : IDisposable
             {
                 if (_snapshot is { } snapshot)
                 {
-                    w.Write((byte)Part.Snapshot);
+                    w.Write((byte)RecordKind.Snapshot);
                     w.Write(snapshot);
                 }
 
-                if (_hard is { } hard)
-                    WriteHard(w, hard);
-                w.Write((byte)Part.End);
+                if (_hardState is { } hardState)
+                    WriteHardState(w, hardState);
+                w.Write((byte)RecordKind.End);
             }),
         };
         frames.AddRange(_entries.Select(entry => Bytes.Write(w =>
         {
             WriteEntry(w, entry);
-            w.Write((byte)Part.End);
+            w.Write((byte)RecordKind.End);
         })));
         FolderSync.Create(Path.GetDirectoryName(_path)!);
         // Some operating systems cannot replace an open file.
@@ -205,8 +205,8 @@ internal sealed class GroupLog : IDisposable
 
     private void Load()
     {
-        _file = FrameFile.Open(_path, out var frames, out var cutOff);
-        CutOff = cutOff;
+        _file = FrameFile.Open(_path, out var frames, out var truncatedBytes);
+        TruncatedBytes = truncatedBytes;
         _liveBytes = _file.Length;
         if (frames.Count == 0)
             throw new InvalidDataException("its header is damaged");
@@ -223,21 +223,21 @@ internal sealed class GroupLog : IDisposable
     {
         while (true)
         {
-            switch ((Part)reader.ReadByte())
+            switch ((RecordKind)reader.ReadByte())
             {
-                case Part.End:
+                case RecordKind.End:
                     return this;
-                case Part.HardState:
-                    _hard = reader.ReadHardState();
+                case RecordKind.HardState:
+                    _hardState = reader.ReadHardState();
                     break;
-                case Part.Cut:
-                    var cut = reader.ReadInt64();
-                    _entries.RemoveAll(e => e.Index >= cut);
+                case RecordKind.Truncate:
+                    var truncateFrom = reader.ReadInt64();
+                    _entries.RemoveAll(e => e.Index >= truncateFrom);
                     break;
-                case Part.Entry:
+                case RecordKind.Entry:
                     _entries.Add(reader.ReadEntry());
                     break;
-                case Part.Snapshot:
+                case RecordKind.Snapshot:
                     _snapshot = reader.ReadSnapshot();
                     break;
                 default:
@@ -246,15 +246,15 @@ internal sealed class GroupLog : IDisposable
         }
     }
 
-    private static void WriteHard(BinaryWriter writer, HardState hard)
+    private static void WriteHardState(BinaryWriter writer, HardState hardState)
     {
-        writer.Write((byte)Part.HardState);
-        writer.Write(hard);
+        writer.Write((byte)RecordKind.HardState);
+        writer.Write(hardState);
     }
 
     private static void WriteEntry(BinaryWriter writer, LogEntry entry)
     {
-        writer.Write((byte)Part.Entry);
+        writer.Write((byte)RecordKind.Entry);
         writer.Write(entry);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class PeerFolder : IDisposable
     /// </exception>
     public PeerFolder(string dataDirectory, string peer)
     {
-        Root = Path.Combine(Path.GetFullPath(dataDirectory), NameOf(peer));
+        Root = Path.Combine(Path.GetFullPath(dataDirectory), ToFolderName(peer));
         try
         {
             FolderSync.Create(Root);
@@ -44,7 +44,7 @@ internal sealed class PeerFolder : IDisposable
         Path.TrimEndingDirectorySeparator(Path.GetTempPath()) + Path.DirectorySeparatorChar,
         OperatingSystem.IsLinux() ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase);
 
-    public string LogOf(string election) => Path.Combine(Root, NameOf(election), "log");
+    public string GetLogPath(string election) => Path.Combine(Root, ToFolderName(election), "log");
 
     public void Dispose() => _lock.Dispose();
 
@@ -58,6 +58,6 @@ internal sealed class PeerFolder : IDisposable
     /// Converts a name to a folder name that is never <c>..</c> or a device name, and is unique even on
     /// case-insensitive file systems.
     /// </summary>
-    private static string NameOf(string name) =>
+    private static string ToFolderName(string name) =>
         $"q-{name}~{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))[..8]}";
 }

@@ -12,6 +12,6 @@ internal sealed class ClusterKey(string secret)
 
     public byte[] Sign(ReadOnlySpan<byte> text) => HMACSHA256.HashData(_key, text);
 
-    public bool IsSigned(ReadOnlySpan<byte> text, ReadOnlySpan<byte> signature) =>
+    public bool Verify(ReadOnlySpan<byte> text, ReadOnlySpan<byte> signature) =>
         CryptographicOperations.FixedTimeEquals(Sign(text), signature);
 }

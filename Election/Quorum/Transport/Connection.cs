@@ -6,39 +6,39 @@ namespace AspireElection.Stores.Quorum.Transport;
 /// <summary>
 /// One end of an authenticated connection. It sends queued messages and passes received ones to a callback.
 /// </summary>
-internal sealed class Connection(WebSocket socket, Claim claim, bool dialled, (byte[] Forth, byte[] Back) keys, SendQueue queue, TimeProvider clock)
+internal sealed class Connection(WebSocket socket, Claim claim, bool isDialer, (byte[] FromDialer, byte[] FromAcceptor) keys, SendQueue queue, TimeProvider clock)
 {
     /// <summary>
     /// A frozen peer accepts bytes until the buffers fill up. The connection is closed if a send then blocks for this
     /// long.
     /// </summary>
-    private static readonly TimeSpan SendLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromMilliseconds(100);
 
-    private readonly FrameSeal _sending = new(dialled ? keys.Forth : keys.Back);
-    private readonly FrameSeal _receiving = new(dialled ? keys.Back : keys.Forth);
+    private readonly FrameSeal _sending = new(isDialer ? keys.FromDialer : keys.FromAcceptor);
+    private readonly FrameSeal _receiving = new(isDialer ? keys.FromAcceptor : keys.FromDialer);
 
     /// <summary>The remote peer's id, or <see cref="Claim.Client"/> for a read-only client.</summary>
-    public string Peer => dialled ? claim.To : claim.From;
+    public string Peer => isDialer ? claim.To : claim.From;
 
     public void Send(byte[] content) => queue.Add(content);
 
     /// <summary>Runs until either side closes the connection, it fails, or a frame has an invalid signature.</summary>
-    public async Task RunAsync(Action<Connection, ReadOnlyMemory<byte>> heard, CancellationToken cancellationToken)
+    public async Task RunAsync(Action<Connection, ReadOnlyMemory<byte>> onMessage, CancellationToken cancellationToken)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var lifetime = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            var sending = SendAsync(ending.Token);
-            var receiving = ReceiveAsync(heard, ending.Token);
+            var sending = SendAsync(lifetime.Token);
+            var receiving = ReceiveAsync(onMessage, lifetime.Token);
             await Task.WhenAny(sending, receiving);
-            await ending.CancelAsync();
-            await Task.WhenAll(Quietly(sending), Quietly(receiving));
+            await lifetime.CancelAsync();
+            await Task.WhenAll(IgnoreDisconnectAsync(sending), IgnoreDisconnectAsync(receiving));
         }
         finally
         {
-            await SayGoodbyeAsync();
+            await CloseGracefullyAsync();
             socket.Abort();
         }
     }
@@ -47,12 +47,12 @@ internal sealed class Connection(WebSocket socket, Claim claim, bool dialled, (b
     /// Closes the socket gracefully, because aborting it may discard the last messages before the other side reads
     /// them.
     /// </summary>
-    private async Task SayGoodbyeAsync()
+    private async Task CloseGracefullyAsync()
     {
         if (socket.State is not (WebSocketState.Open or WebSocketState.CloseReceived))
             return;
-        using var limit = new CancellationTokenSource(GoodbyeLimit, clock);
-        await Quietly(socket.CloseAsync(WebSocketCloseStatus.NormalClosure, null, limit.Token));
+        using var timeout = new CancellationTokenSource(CloseTimeout, clock);
+        await IgnoreDisconnectAsync(socket.CloseAsync(WebSocketCloseStatus.NormalClosure, null, timeout.Token));
     }
 
     private async Task SendAsync(CancellationToken cancellationToken)
@@ -60,23 +60,23 @@ internal sealed class Connection(WebSocket socket, Claim claim, bool dialled, (b
         while (true)
         {
             var content = await queue.NextAsync(cancellationToken);
-            await socket.SendAsync(_sending.Close(content), cancellationToken).Within(SendLimit, clock, cancellationToken);
+            await socket.SendAsync(_sending.Seal(content), cancellationToken).WithTimeout(SendTimeout, clock, cancellationToken);
         }
     }
 
-    private async Task ReceiveAsync(Action<Connection, ReadOnlyMemory<byte>> heard, CancellationToken cancellationToken)
+    private async Task ReceiveAsync(Action<Connection, ReadOnlyMemory<byte>> onMessage, CancellationToken cancellationToken)
     {
-        while (await socket.ReceiveAsync(Frames.Largest, cancellationToken) is { } frame && _receiving.Open(frame) is { } content)
-            heard(this, content);
+        while (await socket.ReceiveAsync(Frames.MaxMessageSize, cancellationToken) is { } frame && _receiving.Open(frame) is { } content)
+            onMessage(this, content);
     }
 
-    private static async Task Quietly(Task loop)
+    private static async Task IgnoreDisconnectAsync(Task loop)
     {
         try
         {
             await loop;
         }
-        catch (Exception broken) when (broken is WebSocketException or IOException or OperationCanceledException or TimeoutException or ObjectDisposedException)
+        catch (Exception exception) when (exception is WebSocketException or IOException or OperationCanceledException or TimeoutException or ObjectDisposedException)
         {
             // The connection has ended; the cause does not matter because the dialing side reconnects.
         }

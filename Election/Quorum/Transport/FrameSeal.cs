@@ -11,7 +11,7 @@ internal sealed class FrameSeal(byte[] connectionKey)
 {
     private long _number;
 
-    public byte[] Close(ReadOnlySpan<byte> content)
+    public byte[] Seal(ReadOnlySpan<byte> content)
     {
         var frame = new byte[content.Length + ClusterKey.Size];
         content.CopyTo(frame);

@@ -6,9 +6,9 @@ namespace AspireElection.Stores.Quorum.Transport;
 internal static class Frames
 {
     /// <summary>The maximum message size, which is large enough for a snapshot of an election's entire state.</summary>
-    public const int Largest = 8 * 1024 * 1024;
+    public const int MaxMessageSize = 8 * 1024 * 1024;
 
-    private const int First = 4096;
+    private const int InitialBufferSize = 4096;
 
     public static ValueTask SendAsync(this WebSocket socket, ReadOnlyMemory<byte> message, CancellationToken cancellationToken) =>
         socket.SendAsync(message, WebSocketMessageType.Binary, endOfMessage: true, cancellationToken);
@@ -16,9 +16,9 @@ internal static class Frames
     /// <summary>
     /// Receives the next message. Returns null if the other side closed the connection or the message is too large.
     /// </summary>
-    public static async ValueTask<byte[]?> ReceiveAsync(this WebSocket socket, int largest, CancellationToken cancellationToken)
+    public static async ValueTask<byte[]?> ReceiveAsync(this WebSocket socket, int maxSize, CancellationToken cancellationToken)
     {
-        var buffer = new byte[Math.Min(First, largest)];
+        var buffer = new byte[Math.Min(InitialBufferSize, maxSize)];
         var length = 0;
         while (true)
         {
@@ -30,9 +30,9 @@ internal static class Frames
                 return buffer.AsSpan(0, length).ToArray();
             if (length < buffer.Length)
                 continue;
-            if (length == largest)
+            if (length == maxSize)
                 return null;
-            Array.Resize(ref buffer, Math.Min(largest, length * 4));
+            Array.Resize(ref buffer, Math.Min(maxSize, length * 4));
         }
     }
 }

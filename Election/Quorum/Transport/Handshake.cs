@@ -33,9 +33,9 @@ internal static class Handshake
     public const int NonceSize = 32;
 
     /// <summary>The maximum size of a handshake message.</summary>
-    public const int Largest = 1024;
+    public const int MaxMessageSize = 1024;
 
-    public static byte[] NewNonce() => RandomNumberGenerator.GetBytes(NonceSize);
+    public static byte[] CreateNonce() => RandomNumberGenerator.GetBytes(NonceSize);
 
     public static byte[] Greeting(byte[] nonce) => [Version, .. nonce];
 
@@ -43,19 +43,19 @@ internal static class Handshake
     public static byte[]? ReadGreeting(byte[] greeting) =>
         greeting.Length == NonceSize + 1 && greeting[0] == Version ? greeting[1..] : null;
 
-    public static byte[] Write(Claim claim, byte[] greeted, ClusterKey key)
+    public static byte[] Write(Claim claim, byte[] acceptorNonce, ClusterKey key)
     {
         var text = claim.ToBytes();
-        return [.. text, .. key.Sign(Bound("claim", text, greeted))];
+        return [.. text, .. key.Sign(SigningInput("claim", text, acceptorNonce))];
     }
 
     /// <summary>Verifies the dialer's message and returns its claim and the reason to refuse it, if any.</summary>
-    public static (Claim? Claim, ConnectionRefusal Refusal) Judge(byte[] message, byte[] greeted, ClusterKey key, PeerList peers)
+    public static (Claim? Claim, ConnectionRefusal Refusal) VerifyClaim(byte[] message, byte[] acceptorNonce, ClusterKey key, PeerList peers)
     {
         if (message.Length <= ClusterKey.Size)
             return (null, ConnectionRefusal.Key);
         var text = message[..^ClusterKey.Size];
-        if (!key.IsSigned(Bound("claim", text, greeted), message.AsSpan(^ClusterKey.Size..)) || Claim.Parse(text) is not { } claim)
+        if (!key.Verify(SigningInput("claim", text, acceptorNonce), message.AsSpan(^ClusterKey.Size..)) || Claim.Parse(text) is not { } claim)
             return (null, ConnectionRefusal.Key);
         return (claim, claim.To != peers.Self || claim.From == peers.Self ? ConnectionRefusal.Receiver
             : !(claim.IsClient || peers.Others.ContainsKey(claim.From)) || !claim.Fingerprint.AsSpan().SequenceEqual(peers.Fingerprint) ? ConnectionRefusal.List
@@ -65,25 +65,25 @@ internal static class Handshake
     /// <summary>
     /// Creates the acceptor's verdict. An unauthenticated dialer receives nothing signed with the cluster key.
     /// </summary>
-    public static byte[] Verdict(ConnectionRefusal refusal, Claim? claim, byte[] greeted, ClusterKey key) => claim is null
+    public static byte[] Verdict(ConnectionRefusal refusal, Claim? claim, byte[] acceptorNonce, ClusterKey key) => claim is null
         ? [(byte)ConnectionRefusal.Key]
-        : [(byte)refusal, .. key.Sign(Bound($"verdict {(int)refusal}", claim.ToBytes(), greeted))];
+        : [(byte)refusal, .. key.Sign(SigningInput($"verdict {(int)refusal}", claim.ToBytes(), acceptorNonce))];
 
     /// <summary>
     /// Reads the acceptor's verdict. Returns <see cref="ConnectionRefusal.Key"/> if it is not correctly signed.
     /// </summary>
-    public static ConnectionRefusal ReadVerdict(byte[] verdict, Claim claim, byte[] greeted, ClusterKey key)
+    public static ConnectionRefusal ReadVerdict(byte[] verdict, Claim claim, byte[] acceptorNonce, ClusterKey key)
     {
         if (verdict.Length != 1 + ClusterKey.Size || verdict[0] > (byte)ConnectionRefusal.Receiver)
             return ConnectionRefusal.Key;
         var refusal = (ConnectionRefusal)verdict[0];
-        return key.IsSigned(Bound($"verdict {(int)refusal}", claim.ToBytes(), greeted), verdict.AsSpan(1)) ? refusal : ConnectionRefusal.Key;
+        return key.Verify(SigningInput($"verdict {(int)refusal}", claim.ToBytes(), acceptorNonce), verdict.AsSpan(1)) ? refusal : ConnectionRefusal.Key;
     }
 
     /// <summary>Derives the connection's signing keys, one for each direction.</summary>
-    public static (byte[] Forth, byte[] Back) ConnectionKeys(Claim claim, byte[] greeted, ClusterKey key) =>
-        (key.Sign(Bound("forth", claim.ToBytes(), greeted)), key.Sign(Bound("back", claim.ToBytes(), greeted)));
+    public static (byte[] FromDialer, byte[] FromAcceptor) ConnectionKeys(Claim claim, byte[] acceptorNonce, ClusterKey key) =>
+        (key.Sign(SigningInput("forth", claim.ToBytes(), acceptorNonce)), key.Sign(SigningInput("back", claim.ToBytes(), acceptorNonce)));
 
-    private static byte[] Bound(string what, byte[] text, byte[] greeted) =>
-        [.. Encoding.ASCII.GetBytes($"aspire-election quorum {Version} {what}\n"), .. greeted, .. text];
+    private static byte[] SigningInput(string label, byte[] text, byte[] acceptorNonce) =>
+        [.. Encoding.ASCII.GetBytes($"aspire-election quorum {Version} {label}\n"), .. acceptorNonce, .. text];
 }

@@ -10,18 +10,18 @@ internal sealed class PeerConnections : IAsyncDisposable
     public const string Path = "/quorum";
 
     /// <summary>The maximum number of concurrent handshakes. Further connections are rejected.</summary>
-    private const int MostStrangers = 64;
+    private const int MaxPendingHandshakes = 64;
 
-    private static readonly TimeSpan ProofLimit = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan FlushLimit = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly PeerList _peers;
     private readonly ClusterKey _key;
     private readonly TimeProvider _clock;
-    private readonly Func<bool> _isCut;
-    private readonly Action<Connection, ReadOnlyMemory<byte>> _heard;
+    private readonly Func<bool> _isIsolated;
+    private readonly Action<Connection, ReadOnlyMemory<byte>> _onMessage;
     private readonly QuorumReporter _reporter;
-    private readonly Dictionary<string, PeerDial> _dials;
+    private readonly Dictionary<string, PeerDialer> _dialers;
     private readonly ConcurrentDictionary<string, CancellationTokenSource> _accepted = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _closing = new();
     private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
@@ -29,61 +29,61 @@ internal sealed class PeerConnections : IAsyncDisposable
         UseProxy = false,
         UseCookies = false,
         AllowAutoRedirect = false,
-        ConnectTimeout = ProofLimit,
+        ConnectTimeout = HandshakeTimeout,
         // A peer that is down is redialed continuously, which is not worth tracing.
         ActivityHeadersPropagator = null,
     });
 
-    private int _strangers;
+    private int _pendingHandshakes;
 
     /// <param name="peers">The peer list.</param>
     /// <param name="key">The shared cluster key.</param>
     /// <param name="clock">The clock used for timeouts.</param>
     /// <param name="reporter">Logs refused connections and unexpected connection failures.</param>
-    /// <param name="isCut">Returns whether all traffic is currently dropped.</param>
-    /// <param name="heard">Receives each message and the connection on which to respond. Must not block.</param>
+    /// <param name="isIsolated">Returns whether all traffic is currently dropped.</param>
+    /// <param name="onMessage">Receives each message and the connection on which to respond. Must not block.</param>
     public PeerConnections(
         PeerList peers,
         ClusterKey key,
         TimeProvider clock,
         QuorumReporter reporter,
-        Func<bool> isCut,
-        Action<Connection, ReadOnlyMemory<byte>> heard)
+        Func<bool> isIsolated,
+        Action<Connection, ReadOnlyMemory<byte>> onMessage)
     {
         _peers = peers;
         _key = key;
         _clock = clock;
-        _isCut = isCut;
-        _heard = heard;
+        _isIsolated = isIsolated;
+        _onMessage = onMessage;
         _reporter = reporter;
-        _dials = peers.Others.Keys.ToDictionary(peer => peer, peer => new PeerDial(peer, peers, key, _http, clock, reporter, Hear), StringComparer.Ordinal);
+        _dialers = peers.Others.Keys.ToDictionary(peer => peer, peer => new PeerDialer(peer, peers, key, _http, clock, reporter, OnMessage), StringComparer.Ordinal);
     }
 
     /// <summary>Sends a message to a peer. It is dropped if no connection is available within one second.</summary>
     public void Send(string peer, byte[] content)
     {
-        if (!_isCut() && _dials.TryGetValue(peer, out var dial))
-            dial.Send(content);
+        if (!_isIsolated() && _dialers.TryGetValue(peer, out var dialer))
+            dialer.Send(content);
     }
 
     /// <summary>Returns why peers cannot be connected to, as a suffix for an error message; it may be empty.</summary>
     public string DescribeFailures(IEnumerable<string> peers) => string.Concat(
-        peers.Select(peer => _dials.GetValueOrDefault(peer)?.LastFailure is { } cause ? $". {peer}: {cause}" : ""));
+        peers.Select(peer => _dialers.GetValueOrDefault(peer)?.LastFailure is { } cause ? $". {peer}: {cause}" : ""));
 
     /// <summary>Serves an inbound connection until it closes.</summary>
     public async Task ServeAsync(WebSocket socket, CancellationToken cancellationToken)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closing.Token);
+        using var lifetime = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closing.Token);
         try
         {
-            if (await ProveAsync(socket, ending.Token) is not { } connection)
+            if (await AuthenticateAsync(socket, lifetime.Token) is not { } connection)
                 return;
             if (connection.Peer == Claim.Client)
-                await connection.RunAsync(Hear, ending.Token);
+                await connection.RunAsync(OnMessage, lifetime.Token);
             else
-                await ServePeerAsync(connection, ending);
+                await ServePeerAsync(connection, lifetime);
         }
-        catch (Exception broken) when (broken is WebSocketException or IOException or OperationCanceledException or TimeoutException)
+        catch (Exception exception) when (exception is WebSocketException or IOException or OperationCanceledException or TimeoutException)
         {
             // The connection failed during the handshake.
         }
@@ -96,7 +96,7 @@ internal sealed class PeerConnections : IAsyncDisposable
     /// <summary>Flushes pending messages and closes all connections gracefully, within half a second.</summary>
     public async Task CloseAsync()
     {
-        await Task.WhenAll(_dials.Values.Select(d => d.FlushAsync(FlushLimit)));
+        await Task.WhenAll(_dialers.Values.Select(d => d.FlushAsync(FlushTimeout)));
         await DisposeAsync();
     }
 
@@ -105,68 +105,68 @@ internal sealed class PeerConnections : IAsyncDisposable
         if (_closing.IsCancellationRequested)
             return;
         await _closing.CancelAsync();
-        foreach (var dial in _dials.Values)
-            await dial.DisposeAsync();
+        foreach (var dialer in _dialers.Values)
+            await dialer.DisposeAsync();
         _http.Dispose();
     }
 
-    private async Task ServePeerAsync(Connection connection, CancellationTokenSource ending)
+    private async Task ServePeerAsync(Connection connection, CancellationTokenSource lifetime)
     {
         // The newest connection wins, because a restarted peer leaves a stale one open.
         CancellationTokenSource? older = null;
-        _accepted.AddOrUpdate(connection.Peer, ending, (_, before) =>
+        _accepted.AddOrUpdate(connection.Peer, lifetime, (_, before) =>
         {
             older = before;
-            return ending;
+            return lifetime;
         });
-        CancelQuietly(older);
-        _dials[connection.Peer].DialNow();
+        CancelIfNotDisposed(older);
+        _dialers[connection.Peer].DialNow();
         try
         {
-            await connection.RunAsync(Hear, ending.Token);
+            await connection.RunAsync(OnMessage, lifetime.Token);
         }
         finally
         {
-            _accepted.TryRemove(new(connection.Peer, ending));
+            _accepted.TryRemove(new(connection.Peer, lifetime));
         }
     }
 
-    private async Task<Connection?> ProveAsync(WebSocket socket, CancellationToken cancellationToken)
+    private async Task<Connection?> AuthenticateAsync(WebSocket socket, CancellationToken cancellationToken)
     {
-        if (Interlocked.Increment(ref _strangers) > MostStrangers)
+        if (Interlocked.Increment(ref _pendingHandshakes) > MaxPendingHandshakes)
         {
-            Interlocked.Decrement(ref _strangers);
+            Interlocked.Decrement(ref _pendingHandshakes);
             return null;
         }
 
         try
         {
-            using var limit = new CancellationTokenSource(ProofLimit, _clock);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-            var nonce = Handshake.NewNonce();
-            await socket.SendAsync(Handshake.Greeting(nonce), either.Token);
-            if (await socket.ReceiveAsync(Handshake.Largest, either.Token) is not { } message)
+            using var timeout = new CancellationTokenSource(HandshakeTimeout, _clock);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+            var nonce = Handshake.CreateNonce();
+            await socket.SendAsync(Handshake.Greeting(nonce), linked.Token);
+            if (await socket.ReceiveAsync(Handshake.MaxMessageSize, linked.Token) is not { } message)
                 return null;
-            var (claim, refusal) = Handshake.Judge(message, nonce, _key, _peers);
-            await socket.SendAsync(Handshake.Verdict(refusal, claim, nonce, _key), either.Token);
+            var (claim, refusal) = Handshake.VerifyClaim(message, nonce, _key, _peers);
+            await socket.SendAsync(Handshake.Verdict(refusal, claim, nonce, _key), linked.Token);
             if (refusal == ConnectionRefusal.None)
-                return new Connection(socket, claim!, dialled: false, Handshake.ConnectionKeys(claim!, nonce, _key), new SendQueue(_clock), _clock);
+                return new Connection(socket, claim!, isDialer: false, Handshake.ConnectionKeys(claim!, nonce, _key), new SendQueue(_clock), _clock);
             _reporter.Refused(claim?.From, refusal);
             return null;
         }
         finally
         {
-            Interlocked.Decrement(ref _strangers);
+            Interlocked.Decrement(ref _pendingHandshakes);
         }
     }
 
-    private void Hear(Connection connection, ReadOnlyMemory<byte> content)
+    private void OnMessage(Connection connection, ReadOnlyMemory<byte> content)
     {
-        if (!_isCut())
-            _heard(connection, content);
+        if (!_isIsolated())
+            _onMessage(connection, content);
     }
 
-    private static void CancelQuietly(CancellationTokenSource? older)
+    private static void CancelIfNotDisposed(CancellationTokenSource? older)
     {
         try
         {

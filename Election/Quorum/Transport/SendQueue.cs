@@ -8,32 +8,32 @@ namespace AspireElection.Stores.Quorum.Transport;
 /// </summary>
 internal sealed class SendQueue(TimeProvider clock)
 {
-    private const int Most = 256;
+    private const int Capacity = 256;
 
-    private static readonly TimeSpan Oldest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     private readonly Channel<(byte[] Content, long At)> _queue = Channel.CreateBounded<(byte[], long)>(
-        new BoundedChannelOptions(Most) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
+        new BoundedChannelOptions(Capacity) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
 
-    private int _taken;
+    private int _inFlight;
 
     /// <summary>Whether the queue is empty and the last dequeued message has been sent.</summary>
-    public bool IsIdle => _queue.Reader.Count == 0 && Volatile.Read(ref _taken) == 0;
+    public bool IsIdle => _queue.Reader.Count == 0 && Volatile.Read(ref _inFlight) == 0;
 
     public void Add(byte[] content) => _queue.Writer.TryWrite((content, clock.GetTimestamp()));
 
     /// <summary>Dequeues the next message. Calling this signals that the previous one has been sent.</summary>
     public async ValueTask<byte[]> NextAsync(CancellationToken cancellationToken)
     {
-        Volatile.Write(ref _taken, 0);
+        Volatile.Write(ref _inFlight, 0);
         while (true)
         {
             await _queue.Reader.WaitToReadAsync(cancellationToken);
-            Volatile.Write(ref _taken, 1);
+            Volatile.Write(ref _inFlight, 1);
             if (!_queue.Reader.TryRead(out var next))
                 continue;
             var (content, at) = next;
-            if (clock.GetElapsedTime(at) < Oldest)
+            if (clock.GetElapsedTime(at) < MaxAge)
                 return content;
         }
     }

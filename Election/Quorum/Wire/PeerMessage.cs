@@ -7,17 +7,17 @@ internal abstract record PeerMessage
 {
     private enum Kind : byte
     {
-        Said = 1,
-        Asked,
-        Answered,
+        Raft = 1,
+        Request,
+        Response,
     }
 
     /// <summary>Parses a message. Returns null if it is malformed or of an unknown type.</summary>
     public static PeerMessage? Parse(ReadOnlyMemory<byte> bytes, string from, string to) => Bytes.TryRead<PeerMessage>(bytes, r => (Kind)r.ReadByte() switch
     {
-        Kind.Said when (r.ReadString(), r.ReadMessage(from, to)) is (var election, { } message) => new Said(election, message),
-        Kind.Asked => new Asked(r.ReadString(), r.ReadInt64(), (Question)r.ReadByte(), r.ReadBlock()),
-        Kind.Answered => new Answered(r.ReadInt64(), r.ReadOptionalBlock()),
+        Kind.Raft when (r.ReadString(), r.ReadMessage(from, to)) is (var election, { } message) => new Raft(election, message),
+        Kind.Request => new Request(r.ReadString(), r.ReadInt64(), (RequestKind)r.ReadByte(), r.ReadBlock()),
+        Kind.Response => new Response(r.ReadInt64(), r.ReadOptionalBlock()),
         _ => null,
     });
 
@@ -26,25 +26,25 @@ internal abstract record PeerMessage
     protected abstract void Write(BinaryWriter writer);
 
     /// <summary>A Raft protocol message.</summary>
-    public sealed record Said(string Election, RaftMessage Message) : PeerMessage
+    public sealed record Raft(string Election, RaftMessage Message) : PeerMessage
     {
         protected override void Write(BinaryWriter writer)
         {
-            writer.Write((byte)Kind.Said);
+            writer.Write((byte)Kind.Raft);
             writer.Write(Election);
             writer.Write(Message);
         }
     }
 
     /// <summary>A request outside the Raft protocol.</summary>
-    public sealed record Asked(string Election, long Number, Question Question, byte[] Body) : PeerMessage
+    public sealed record Request(string Election, long Number, RequestKind RequestKind, byte[] Body) : PeerMessage
     {
         protected override void Write(BinaryWriter writer)
         {
-            writer.Write((byte)Kind.Asked);
+            writer.Write((byte)Kind.Request);
             writer.Write(Election);
             writer.Write(Number);
-            writer.Write((byte)Question);
+            writer.Write((byte)RequestKind);
             writer.WriteBlock(Body);
         }
     }
@@ -52,11 +52,11 @@ internal abstract record PeerMessage
     /// <summary>
     /// The response to the request with the same number. The body is null if the peer could not serve it.
     /// </summary>
-    public sealed record Answered(long Number, byte[]? Body) : PeerMessage
+    public sealed record Response(long Number, byte[]? Body) : PeerMessage
     {
         protected override void Write(BinaryWriter writer)
         {
-            writer.Write((byte)Kind.Answered);
+            writer.Write((byte)Kind.Response);
             writer.Write(Number);
             writer.WriteOptionalBlock(Body);
         }

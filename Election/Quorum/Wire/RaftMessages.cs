@@ -13,15 +13,15 @@ internal static class RaftMessages
     private enum Kind : byte
     {
         PreVoteRequest = 1,
-        PreVoteAnswer,
+        PreVoteResponse,
         VoteRequest,
-        VoteAnswer,
-        Append,
-        AppendAnswer,
+        VoteResponse,
+        AppendEntries,
+        AppendEntriesResponse,
         InstallSnapshot,
         TimeoutNow,
-        SeatReleased,
-        Waits,
+        LeaseReleased,
+        CandidacyChanged,
     }
 
     public static void Write(this BinaryWriter writer, RaftMessage message)
@@ -38,22 +38,22 @@ internal static class RaftMessages
                 writer.Write(m.LastIndex);
                 writer.Write(m.LastTerm);
                 break;
-            case PreVoteAnswer m:
+            case PreVoteResponse m:
                 writer.Write(m.Campaign);
                 writer.Write(m.Granted);
                 break;
             case VoteRequest m:
                 writer.Write(m.LastIndex);
                 writer.Write(m.LastTerm);
-                writer.Write(m.Released);
+                writer.Write(m.ReleasedTerm);
                 break;
-            case VoteAnswer m:
+            case VoteResponse m:
                 writer.Write(m.Granted);
                 break;
-            case Append m:
+            case AppendEntries m:
                 WriteAppend(writer, m);
                 break;
-            case AppendAnswer m:
+            case AppendEntriesResponse m:
                 writer.Write(m.Matched);
                 writer.Write(m.Match);
                 writer.Write(m.Previous);
@@ -70,51 +70,51 @@ internal static class RaftMessages
     {
         var kind = (Kind)reader.ReadByte();
         var term = reader.ReadInt64();
-        var stands = reader.ReadBoolean();
+        var hasBid = reader.ReadBoolean();
         var priority = reader.ReadInt32();
         var name = reader.ReadString();
         RaftMessage? message = kind switch
         {
             Kind.PreVoteRequest => new PreVoteRequest(from, to, term, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64()),
-            Kind.PreVoteAnswer => new PreVoteAnswer(from, to, term, reader.ReadInt64(), reader.ReadBoolean()),
+            Kind.PreVoteResponse => new PreVoteResponse(from, to, term, reader.ReadInt64(), reader.ReadBoolean()),
             Kind.VoteRequest => new VoteRequest(from, to, term, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64()),
-            Kind.VoteAnswer => new VoteAnswer(from, to, term, reader.ReadBoolean()),
-            Kind.Append => ReadAppend(reader, from, to, term),
-            Kind.AppendAnswer => new AppendAnswer(
+            Kind.VoteResponse => new VoteResponse(from, to, term, reader.ReadBoolean()),
+            Kind.AppendEntries => ReadAppend(reader, from, to, term),
+            Kind.AppendEntriesResponse => new AppendEntriesResponse(
                 from, to, term, reader.ReadBoolean(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64()),
             Kind.InstallSnapshot => new InstallSnapshot(from, to, term, reader.ReadSnapshot()),
             Kind.TimeoutNow => new TimeoutNow(from, to, term),
-            Kind.SeatReleased => new SeatReleased(from, to, term),
-            Kind.Waits => new Waits(from, to, term),
+            Kind.LeaseReleased => new LeaseReleased(from, to, term),
+            Kind.CandidacyChanged => new CandidacyChanged(from, to, term),
             _ => null,
         };
-        return message is null ? null : message with { BidPriority = stands ? priority : null, BidName = name };
+        return message is null ? null : message with { BidPriority = hasBid ? priority : null, BidName = name };
     }
 
     private static Kind KindOf(RaftMessage message) => message switch
     {
         PreVoteRequest => Kind.PreVoteRequest,
-        PreVoteAnswer => Kind.PreVoteAnswer,
+        PreVoteResponse => Kind.PreVoteResponse,
         VoteRequest => Kind.VoteRequest,
-        VoteAnswer => Kind.VoteAnswer,
-        Append => Kind.Append,
-        AppendAnswer => Kind.AppendAnswer,
+        VoteResponse => Kind.VoteResponse,
+        AppendEntries => Kind.AppendEntries,
+        AppendEntriesResponse => Kind.AppendEntriesResponse,
         InstallSnapshot => Kind.InstallSnapshot,
         TimeoutNow => Kind.TimeoutNow,
-        SeatReleased => Kind.SeatReleased,
-        Waits => Kind.Waits,
+        LeaseReleased => Kind.LeaseReleased,
+        CandidacyChanged => Kind.CandidacyChanged,
         _ => throw new ArgumentOutOfRangeException(nameof(message), message, null),
     };
 
-    private static void WriteAppend(BinaryWriter writer, Append message)
+    private static void WriteAppend(BinaryWriter writer, AppendEntries message)
     {
         writer.Write(message.PrevIndex);
         writer.Write(message.PrevTerm);
         writer.WriteList(message.Entries, writer.Write);
         writer.Write(message.Commit);
         writer.Write(message.Round);
-        writer.Write(message.Lease);
-        writer.WriteList(message.Line, s =>
+        writer.Write(message.LeaseDuration);
+        writer.WriteList(message.WaitQueue, s =>
         {
             writer.Write(s.Id);
             writer.Write(s.Priority);
@@ -122,7 +122,7 @@ internal static class RaftMessages
         });
     }
 
-    private static Append ReadAppend(BinaryReader reader, string from, string to, long term) => new(
+    private static AppendEntries ReadAppend(BinaryReader reader, string from, string to, long term) => new(
         from,
         to,
         term,

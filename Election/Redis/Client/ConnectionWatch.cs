@@ -7,9 +7,9 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal interface IConnectionListener
 {
-    void ConnectionBroke();
+    void OnConnectionLost();
 
-    void ConnectionCameBack();
+    void OnConnectionRestored();
 }
 
 /// <summary>
@@ -25,25 +25,25 @@ internal sealed class ConnectionWatch : IDisposable
     {
         _connection = connection;
         _listeners = listeners;
-        _connection.ConnectionFailed += Failed;
-        _connection.ConnectionRestored += Restored;
+        _connection.ConnectionFailed += OnFailed;
+        _connection.ConnectionRestored += OnRestored;
     }
 
     public void Dispose()
     {
-        _connection.ConnectionFailed -= Failed;
-        _connection.ConnectionRestored -= Restored;
+        _connection.ConnectionFailed -= OnFailed;
+        _connection.ConnectionRestored -= OnRestored;
     }
 
-    private void Failed(object? sender, ConnectionFailedEventArgs args)
+    private void OnFailed(object? sender, ConnectionFailedEventArgs args)
     {
         foreach (var listener in _listeners())
-            listener.ConnectionBroke();
+            listener.OnConnectionLost();
     }
 
-    private void Restored(object? sender, ConnectionFailedEventArgs args)
+    private void OnRestored(object? sender, ConnectionFailedEventArgs args)
     {
         foreach (var listener in _listeners())
-            listener.ConnectionCameBack();
+            listener.OnConnectionRestored();
     }
 }

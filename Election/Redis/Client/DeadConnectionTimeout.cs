@@ -11,12 +11,12 @@ namespace AspireElection.Stores.Redis;
 /// </remarks>
 internal sealed class DeadConnectionTimeout
 {
-    private const int ShortestMilliseconds = 1000;
+    private const int MinMilliseconds = 1000;
 
     private static readonly int DefaultMilliseconds = new ConfigurationOptions().AsyncTimeout;
     private static readonly ConditionalWeakTable<ConfigurationOptions, DeadConnectionTimeout> Shared = [];
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly ConfigurationOptions _options;
     private int _milliseconds = DefaultMilliseconds;
     private bool _isLowered;
@@ -32,20 +32,20 @@ internal sealed class DeadConnectionTimeout
     }
 
     /// <summary>The instance for a client's options; null if they are inaccessible.</summary>
-    public static DeadConnectionTimeout? Of(IConnectionMultiplexer connection) =>
+    public static DeadConnectionTimeout? For(IConnectionMultiplexer connection) =>
         connection.LiveOptions() is { } options ? Shared.GetValue(options, o => new(connection, o)) : null;
 
     /// <summary>Registers the lease duration of an election. The shortest one determines the timeout.</summary>
     public void Register(TimeSpan leaseDuration)
     {
-        lock (_gate)
-            _milliseconds = (int)Math.Clamp(leaseDuration.TotalMilliseconds / 2, ShortestMilliseconds, _milliseconds);
+        lock (_lock)
+            _milliseconds = (int)Math.Clamp(leaseDuration.TotalMilliseconds / 2, MinMilliseconds, _milliseconds);
     }
 
     /// <summary>Lowers the timeout after a request timed out.</summary>
     public void Lower(ConnectionType connection)
     {
-        lock (_gate)
+        lock (_lock)
         {
             _unresponsive |= 1 << (int)connection;
             if (_milliseconds < DefaultMilliseconds && _options.AsyncTimeout == DefaultMilliseconds)
@@ -58,7 +58,7 @@ internal sealed class DeadConnectionTimeout
     {
         if (_unresponsive == 0)
             return;
-        lock (_gate)
+        lock (_lock)
         {
             _unresponsive &= ~(1 << (int)connection);
             if (_unresponsive == 0 && _isLowered)

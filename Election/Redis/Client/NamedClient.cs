@@ -9,16 +9,16 @@ namespace AspireElection.Stores.Redis;
 /// The client for a connection string in the host's configuration. It is shared by all of the host's elections, created
 /// on first use, and disposed with the host.
 /// </summary>
-internal sealed class NamedClient(string settings) : IAsyncDisposable
+internal sealed class NamedClient(string connectionString) : IAsyncDisposable
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private IConnectionMultiplexer? _client;
 
     /// <summary>Looks up the connection string. Used if the host has no client with that service key.</summary>
     /// <exception cref="InvalidOperationException">The connection string does not exist either.</exception>
-    public static NamedClient Of(IServiceProvider services, string name) => new(
+    public static NamedClient FromConfiguration(IServiceProvider services, string name) => new(
         services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
-            $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {ForeignText.Name(name)} nor a connection string of that name (ConnectionStrings:NAME)."));
+            $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {UntrustedText.Name(name)} nor a connection string of that name (ConnectionStrings:NAME)."));
 
     /// <summary>Connects to the server, blocking the caller. Can be called again after it throws.</summary>
     /// <exception cref="StoreUnavailableException">The client cannot connect.</exception>
@@ -26,18 +26,18 @@ internal sealed class NamedClient(string settings) : IAsyncDisposable
     {
         try
         {
-            lock (_gate)
-                return _client ??= ConnectionMultiplexer.Connect(settings);
+            lock (_lock)
+                return _client ??= ConnectionMultiplexer.Connect(connectionString);
         }
         catch (RedisConnectionException exception)
         {
-            var options = ConfigurationOptions.Parse(settings);
+            var options = ConfigurationOptions.Parse(connectionString);
             options.SetDefaultPorts();
             // The caller is a background task that has just blocked on the connection attempt.
             var diagnosis = ServerDiagnosis
                 .RunAsync(options.EndPoints[0], options, options.ServiceName, BootClock.Instance)
                 .GetAwaiter().GetResult();
-            throw RedisErrors.OfConnect(exception, options, diagnosis);
+            throw RedisErrors.ForConnect(exception, options, diagnosis);
         }
     }
 

@@ -21,7 +21,7 @@ internal static class RedisErrors
         + "+pttl +pexpire +hget +hset +hmget +hsetnx +hincrby +hdel +hlen +hgetall +zadd +zrem +zrange +zrank +zcard "
         + "+time +rpush +ltrim +lrange +wait +exists +pubsub";
 
-    private const int LongestQuote = 300;
+    private const int MaxQuoteLength = 300;
 
     public static bool IsClientError(Exception exception) =>
         exception is RedisException or RedisCommandException or TimeoutException or ObjectDisposedException;
@@ -30,38 +30,38 @@ internal static class RedisErrors
         IConnectionMultiplexer connection, string problem, Exception? exception = null) =>
         new($"redis {Servers(connection)} {problem}", exception);
 
-    /// <summary>The error for a request that failed or did not complete within <paramref name="bound"/>.</summary>
-    public static StoreUnavailableException OfRequest(
-        IConnectionMultiplexer connection, ServerDiagnosis diagnosis, Exception exception, TimeSpan bound) =>
-        Unavailable(connection, Describe(connection, diagnosis, exception, bound), exception);
+    /// <summary>The error for a request that failed or did not complete within <paramref name="timeout"/>.</summary>
+    public static StoreUnavailableException ForRequest(
+        IConnectionMultiplexer connection, ServerDiagnosis diagnosis, Exception exception, TimeSpan timeout) =>
+        Unavailable(connection, Describe(connection, diagnosis, exception, timeout), exception);
 
     /// <summary>The error for a client that could not be created.</summary>
     /// <param name="exception">What the client threw.</param>
     /// <param name="options">The client's options, if they are known.</param>
     /// <param name="diagnosis">The result of <see cref="ServerDiagnosis.RunAsync"/>, if any.</param>
-    public static StoreUnavailableException OfConnect(
+    public static StoreUnavailableException ForConnect(
         RedisConnectionException exception, ConfigurationOptions? options = null, string? diagnosis = null)
     {
         var servers = options is null ? "" : string.Join(", ", options.EndPoints.Select(Name)) + " ";
-        var problem = Rejection(exception, options) ?? diagnosis ?? Unreachable(exception, options);
+        var problem = DescribeRejection(exception, options) ?? diagnosis ?? DescribeUnreachable(exception, options);
         return new($"redis {servers}{problem}", exception);
     }
 
     /// <summary>Explains why a leader has no dedicated connection.</summary>
     /// <param name="connection">The client.</param>
-    /// <param name="found">An error response, starting with a minus sign, or the message of an exception.</param>
-    public static string OfLeaderConnection(IConnectionMultiplexer connection, string found)
+    /// <param name="error">An error response, starting with a minus sign, or the message of an exception.</param>
+    public static string DescribeLeaderConnectionError(IConnectionMultiplexer connection, string error)
     {
         var options = connection.CopyOptions();
-        var problem = found is ['-', ..]
-            ? Refused(found[1..], options)
-            : $"did not accept the leader's dedicated connection ({Quote(found, options)}); "
+        var problem = error is ['-', ..]
+            ? DescribeErrorResponse(error[1..], options)
+            : $"did not accept the leader's dedicated connection ({Quote(error, options)}); "
                 + "check maxclients, and that the connection string alone is sufficient to connect";
         return $"redis {Servers(connection)} {problem}";
     }
 
     /// <summary>Describes an error response of the server.</summary>
-    public static string Refused(string response, ConfigurationOptions? options)
+    public static string DescribeErrorResponse(string response, ConfigurationOptions? options)
     {
         var (problem, advice) = ErrorResponses.Explain(response);
         return $"{problem} ({Quote(response, options)}); {advice}";
@@ -78,7 +78,7 @@ internal static class RedisErrors
         var text = message.Split(", with args beginning with")[0].Trim();
         if (options?.Password is { Length: > 0 } password)
             text = text.Replace(password, "***", StringComparison.Ordinal);
-        return ForeignText.Line(text, LongestQuote);
+        return UntrustedText.Line(text, MaxQuoteLength);
     }
 
     public static string Name(EndPoint server) => server switch
@@ -88,7 +88,7 @@ internal static class RedisErrors
     };
 
     private static string Describe(
-        IConnectionMultiplexer connection, ServerDiagnosis diagnosis, Exception exception, TimeSpan bound)
+        IConnectionMultiplexer connection, ServerDiagnosis diagnosis, Exception exception, TimeSpan timeout)
     {
         if (exception is ObjectDisposedException)
             return "is unavailable because its client was disposed; stop the election before disposing the client";
@@ -97,31 +97,31 @@ internal static class RedisErrors
         var options = connection.CopyOptions();
         // A disconnected client queues requests, so they time out instead of failing.
         if (exception is RedisConnectionException || (exception is TimeoutException && !connection.IsConnected))
-            return Rejection(exception, options) ?? diagnosis.Latest() ?? Unreachable(exception, options);
+            return DescribeRejection(exception, options) ?? diagnosis.Latest() ?? DescribeUnreachable(exception, options);
         var limit = exception is RedisTimeoutException
             ? "the client's asyncTimeout"
-            : string.Create(CultureInfo.InvariantCulture, $"{bound.TotalMilliseconds:0} ms");
+            : string.Create(CultureInfo.InvariantCulture, $"{timeout.TotalMilliseconds:0} ms");
         return exception switch
         {
-            RedisServerException => Refused(exception.Message, options),
+            RedisServerException => DescribeErrorResponse(exception.Message, options),
             TimeoutException => $"did not respond within {limit}; check whether it is overloaded, stopped or unreachable",
             _ => $"cannot be used ({Quote(exception.Message, options)}); check the client's configuration",
         };
     }
 
     /// <summary>Describes a connection that failed in the TLS handshake or at authentication; otherwise null.</summary>
-    private static string? Rejection(Exception exception, ConfigurationOptions? options)
+    private static string? DescribeRejection(Exception exception, ConfigurationOptions? options)
     {
         if (Causes(exception).OfType<AuthenticationException>().FirstOrDefault() is { } tls)
             return TlsFailed(tls, options);
         // The client can keep the NOAUTH of a later command instead of the response to a wrong password.
-        return Causes(exception).OfType<RedisServerException>().FirstOrDefault() is { } refusal
-            && (options is { Password: null or "" } || !refusal.Message.Contains("NOAUTH", StringComparison.Ordinal))
-            ? Refused(refusal.Message, options)
+        return Causes(exception).OfType<RedisServerException>().FirstOrDefault() is { } serverError
+            && (options is { Password: null or "" } || !serverError.Message.Contains("NOAUTH", StringComparison.Ordinal))
+            ? DescribeErrorResponse(serverError.Message, options)
             : null;
     }
 
-    private static string Unreachable(Exception exception, ConfigurationOptions? options)
+    private static string DescribeUnreachable(Exception exception, ConfigurationOptions? options)
     {
         if (exception.Message.StartsWith("Sentinel:", StringComparison.Ordinal))
         {

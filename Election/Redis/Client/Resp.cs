@@ -10,7 +10,7 @@ internal static class Resp
         $"*{words.Length}\r\n" + string.Concat(words.Select(w => $"${Encoding.UTF8.GetByteCount(w)}\r\n{w}\r\n")));
 
     /// <summary>The first command of a connection: AUTH if the options have a password, otherwise PING.</summary>
-    public static byte[] Greeting(ConfigurationOptions options) => options switch
+    public static byte[] Handshake(ConfigurationOptions options) => options switch
     {
         { User: { Length: > 0 } user, Password: { Length: > 0 } password } => Command("AUTH", user, password),
         { Password: { Length: > 0 } password } => Command("AUTH", password),

@@ -18,8 +18,8 @@ internal sealed class ServerDiagnosis
     /// <summary>All stores of a client share one instance, so that failing elections do not flood the server.</summary>
     private static readonly ConditionalWeakTable<IConnectionMultiplexer, ServerDiagnosis> Shared = [];
 
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private readonly IConnectionMultiplexer _connection;
     private readonly TimeProvider _clock;
@@ -29,7 +29,7 @@ internal sealed class ServerDiagnosis
     private ServerDiagnosis(IConnectionMultiplexer connection, TimeProvider clock) =>
         (_connection, _clock) = (connection, clock);
 
-    public static ServerDiagnosis Of(IConnectionMultiplexer connection, TimeProvider clock) =>
+    public static ServerDiagnosis For(IConnectionMultiplexer connection, TimeProvider clock) =>
         Shared.GetValue(connection, c => new ServerDiagnosis(c, clock));
 
     /// <summary>Describes the problem and its fix; null if the server is unreachable or shows no problem.</summary>
@@ -52,7 +52,7 @@ internal sealed class ServerDiagnosis
             if (response is ['-', ..] && service is not null)
                 return null;
             if (response is ['-', ..] && options.Password is { Length: > 0 })
-                response = await SendAsync(server, Resp.Greeting(options), clock);
+                response = await SendAsync(server, Resp.Handshake(options), clock);
             return Explain(response, options);
         }
         catch (SocketException exception) when (exception.SocketErrorCode is SocketError.HostNotFound)
@@ -70,7 +70,7 @@ internal sealed class ServerDiagnosis
     {
         var next = Interlocked.Read(ref _nextAt);
         var now = _clock.GetTimestamp();
-        if (now >= next && Interlocked.CompareExchange(ref _nextAt, _clock.After(Period), next) == next)
+        if (now >= next && Interlocked.CompareExchange(ref _nextAt, _clock.After(Interval), next) == next)
             _ = UpdateAsync();
         return _latest;
     }
@@ -95,7 +95,7 @@ internal sealed class ServerDiagnosis
     /// <summary>Sends a request without TLS. Returns null on a timeout, and "" if the server disconnects.</summary>
     private static async Task<string?> SendAsync(EndPoint server, byte[] request, TimeProvider clock)
     {
-        using var limit = new CancellationTokenSource(Bound, clock);
+        using var limit = new CancellationTokenSource(StepTimeout, clock);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         // Socket.Connected is also false after a reset, so it cannot distinguish the two cases.
         var connected = false;
@@ -120,7 +120,7 @@ internal sealed class ServerDiagnosis
     /// <summary>Returns null if the handshake succeeds.</summary>
     private static async Task<string?> HandshakeAsync(EndPoint server, ConfigurationOptions options, TimeProvider clock)
     {
-        using var limit = new CancellationTokenSource(Bound, clock);
+        using var limit = new CancellationTokenSource(StepTimeout, clock);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
@@ -147,7 +147,7 @@ internal sealed class ServerDiagnosis
     {
         null => "accepts connections but does not respond; check whether it is stopped, or is not a Redis server",
         ['+' or '-', ..] when options.Ssl => "does not use TLS; remove ssl=true from the connection string",
-        ['-', ..] => RedisErrors.Refused(response[1..].Split('\r')[0], options),
+        ['-', ..] => RedisErrors.DescribeErrorResponse(response[1..].Split('\r')[0], options),
         ['+' or '*', ..] => null,
         _ when IsTls(response) =>
             "closes connections without a response; if it requires TLS, add ssl=true to the connection string",

@@ -61,15 +61,15 @@ public static class RedisFence
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(term);
         ArgumentNullException.ThrowIfNull(entries);
-        if (expiry is { } kept)
-            ArgumentOutOfRangeException.ThrowIfLessThan(kept, TimeSpan.FromMilliseconds(1), nameof(expiry));
+        if (expiry is { } timeToLive)
+            ArgumentOutOfRangeException.ThrowIfLessThan(timeToLive, TimeSpan.FromMilliseconds(1), nameof(expiry));
         RedisKey[] keys = [RedisKeys.Fence(term.Election), .. entries.Select(static e => e.Key)];
         RedisValue[] values =
         [
             term.Token, term.Candidate.ToString(), (long)(expiry?.TotalMilliseconds ?? 0), .. entries.Select(static e => e.Value),
         ];
-        var answer = await database.EvaluateAsync(RedisScript.FencedSet, keys, values).WaitAsync(cancellationToken);
-        if ((int)answer == 0)
+        var result = await database.EvaluateAsync(RedisScript.FencedSet, keys, values).WaitAsync(cancellationToken);
+        if ((int)result == 0)
         {
             ElectionTelemetry.StaleWriteRefused(term, "redis");
             throw new StaleTermException(term);

@@ -15,8 +15,8 @@ internal static class AtomicityProbe
 
     private const string ReadTime = "local time = redis.call('TIME') return time[1] * 1000000 + time[2]";
 
-    private static readonly TimeSpan ShortestHold = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestHold = TimeSpan.FromMilliseconds(1600);
+    private static readonly TimeSpan MinHold = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxHold = TimeSpan.FromMilliseconds(1600);
 
     private enum Outcome
     {
@@ -30,13 +30,13 @@ internal static class AtomicityProbe
     public static async Task<bool> RunAsync(IConnectionMultiplexer connection, RedisKey key, TimeProvider clock)
     {
         var options = connection.CopyOptions();
-        options.AsyncTimeout = (int)RequestBound.Longest.TotalMilliseconds;
+        options.AsyncTimeout = (int)RequestTimeout.Max.TotalMilliseconds;
         try
         {
             await using var writer = await ConnectionMultiplexer.ConnectAsync(options);
             await using var reader = await ConnectionMultiplexer.ConnectAsync(options);
-            var (hold, passes) = (ShortestHold, 0);
-            while (hold <= LongestHold)
+            var (hold, passes) = (MinHold, 0);
+            while (hold <= MaxHold)
             {
                 var unique = key.Append(Guid.NewGuid().ToString("N"));
                 var outcome = await RunOnceAsync(writer.GetDatabase(), reader.GetDatabase(), unique, hold, clock);

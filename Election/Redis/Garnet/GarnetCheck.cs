@@ -14,7 +14,7 @@ internal sealed class GarnetCheck
 
     private static readonly ConditionalWeakTable<IConnectionMultiplexer, GarnetCheck> Shared = [];
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly Dictionary<string, Task<bool>> _probes = [];
     private readonly IConnectionMultiplexer _connection;
     private readonly TimeProvider _clock;
@@ -27,7 +27,7 @@ internal sealed class GarnetCheck
     public string Verified => _verified;
 
     /// <summary>The instance that all stores of a client share.</summary>
-    public static GarnetCheck Of(IConnectionMultiplexer connection, TimeProvider clock) =>
+    public static GarnetCheck For(IConnectionMultiplexer connection, TimeProvider clock) =>
         Shared.GetValue(connection, c => new(c, clock));
 
     /// <summary>Probes a process unless its result is known.</summary>
@@ -39,14 +39,14 @@ internal sealed class GarnetCheck
     {
         if (!await ProbeOnce(runId, key).WaitAsync(cancellationToken))
         {
-            var refusal = RedisErrors.Unavailable(
+            var error = RedisErrors.Unavailable(
                 _connection,
                 "is a Garnet server that does not run scripts atomically, which can elect two leaders; "
                 + $"start it with {RedisErrors.GarnetFlags}");
-            throw new StoreUnavailableException(refusal.Message) { IsUnsuitable = true };
+            throw new StoreUnavailableException(error.Message) { IsUnsuitable = true };
         }
 
-        lock (_gate)
+        lock (_lock)
             _verified = string.Join(',', _probes.Where(p => HasPassed(p.Value)).Select(p => p.Key));
     }
 
@@ -54,7 +54,7 @@ internal sealed class GarnetCheck
 
     private Task<bool> ProbeOnce(string runId, RedisKey key)
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (_probes.TryGetValue(runId, out var probe) && probe is { IsFaulted: false, IsCanceled: false })
                 return probe;

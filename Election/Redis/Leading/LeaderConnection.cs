@@ -21,32 +21,32 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
     /// connections could close only the server's side. The connection closes after half a lease duration without a
     /// response.
     /// </summary>
-    private const int KeepAliveSeconds = 1, FewestTries = 3, MostTries = 100;
+    private const int KeepAliveSeconds = 1, MinKeepAliveRetries = 3, MaxKeepAliveRetries = 100;
 
-    private const int GreetingMilliseconds = 2000;
+    private const int HandshakeTimeoutMilliseconds = 2000;
 
-    private readonly ManualResetEventSlim _over = new();
-    private readonly byte[] _heard = new byte[512];
+    private readonly ManualResetEventSlim _disposed = new();
+    private readonly byte[] _buffer = new byte[512];
     private Socket? _socket;
-    private volatile bool _listens;
+    private volatile bool _hasSubscribed;
     private volatile bool _hasClosed;
 
     /// <summary>Whether the connection has closed and thereby ended the term.</summary>
     public bool HasClosed => _hasClosed;
 
-    public void Begin() => new Thread(Run) { IsBackground = true, Name = "leader's connection" }.UnsafeStart();
+    public void Start() => new Thread(Run) { IsBackground = true, Name = "leader's connection" }.UnsafeStart();
 
     /// <summary>Closes the connection after the leader has stepped down.</summary>
     public void Dispose()
     {
-        _over.Set();
+        _disposed.Set();
         Volatile.Read(ref _socket)?.Dispose();
     }
 
     /// <summary>
     /// Ends the term and then closes the connection. Used when the store can no longer maintain the term.
     /// </summary>
-    public void End()
+    public void Abort()
     {
         EndTerm();
         Dispose();
@@ -68,21 +68,21 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
 
     private void Run()
     {
-        for (var hasTold = false; !_over.IsSet; hasTold = true)
+        for (var hasReported = false; !_disposed.IsSet; hasReported = true)
         {
-            var trouble = Listen();
-            if (_over.IsSet)
+            var error = Listen();
+            if (_disposed.IsSet)
                 return;
-            if (_listens)
+            if (_hasSubscribed)
             {
                 EndTerm();
                 return;
             }
 
             // No other node has seen the subscription, so only lease expiry can end the term.
-            if (!hasTold)
-                candidacy.CannotReplace(trouble);
-            _over.Wait(candidacy.LeaseDuration);
+            if (!hasReported)
+                candidacy.CannotReplace(error);
+            _disposed.Wait(candidacy.LeaseDuration);
         }
     }
 
@@ -93,33 +93,33 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
     {
         try
         {
-            var (server, settings) = calls.ServerOf(term.Election);
+            var (server, options) = calls.ServerOf(term.Election);
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
-            var tries = Math.Clamp(candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, FewestTries, MostTries);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, (int)tries);
+            var retries = Math.Clamp(candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, MinKeepAliveRetries, MaxKeepAliveRetries);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, (int)retries);
             // This must be a full fence. Dispose sets the flag and then reads the socket, so at least one thread sees
             // the other's write.
             Interlocked.Exchange(ref _socket, socket);
-            if (_over.IsSet)
+            if (_disposed.IsSet)
                 return "";
             socket.Connect(server);
-            using var stream = Secured(socket, server, settings);
+            using var stream = OpenStream(socket, server, options);
             // Complete the handshake before subscribing, so that a server that is at its connection limit or requires a
             // password does not end the term.
-            stream.ReadTimeout = GreetingMilliseconds;
-            stream.Write(Resp.Greeting(settings));
-            if (Read(stream) is not ['+', ..] and var refusal)
-                return calls.LeaderConnectionError(refusal);
+            stream.ReadTimeout = HandshakeTimeoutMilliseconds;
+            stream.Write(Resp.Handshake(options));
+            if (Read(stream) is not ['+', ..] and var response)
+                return calls.LeaderConnectionError(response);
             stream.ReadTimeout = Timeout.Infinite;
-            _listens = true;
+            _hasSubscribed = true;
             stream.Write(Resp.Command("SUBSCRIBE", calls.LeaderChannel(term)));
-            while (Read(stream) is { Length: > 0 } said)
+            while (Read(stream) is { Length: > 0 } message)
             {
-                if (said[0] == '-')
-                    candidacy.CannotReplace(calls.LeaderConnectionError(said));
+                if (message[0] == '-')
+                    candidacy.CannotReplace(calls.LeaderConnectionError(message));
             }
 
             return "";
@@ -130,15 +130,15 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
         }
     }
 
-    private static Stream Secured(Socket socket, EndPoint server, ConfigurationOptions settings)
+    private static Stream OpenStream(Socket socket, EndPoint server, ConfigurationOptions options)
     {
         var plain = new NetworkStream(socket);
-        if (!settings.Ssl)
+        if (!options.Ssl)
             return plain;
         var secure = new SslStream(plain);
-        secure.AuthenticateAsClient(settings.SslHost ?? (server as DnsEndPoint)?.Host ?? (server as IPEndPoint)?.Address.ToString() ?? "");
+        secure.AuthenticateAsClient(options.SslHost ?? (server as DnsEndPoint)?.Host ?? (server as IPEndPoint)?.Address.ToString() ?? "");
         return secure;
     }
 
-    private string Read(Stream stream) => Encoding.UTF8.GetString(_heard, 0, stream.Read(_heard));
+    private string Read(Stream stream) => Encoding.UTF8.GetString(_buffer, 0, stream.Read(_buffer));
 }

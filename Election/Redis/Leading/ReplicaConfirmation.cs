@@ -18,103 +18,103 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
 {
     private static readonly ConditionalWeakTable<IConnectionMultiplexer, ConcurrentDictionary<int, ReplicaConfirmation>> Shared = [];
 
-    private readonly Lock _gate = new();
-    private Round? _underWay;
+    private readonly Lock _lock = new();
+    private Round? _current;
     private Round? _next;
-    private volatile string? _history;
+    private volatile string? _replicationId;
 
     /// <summary>Returns the instance that all stores of a client share. Each election has a separate store.</summary>
-    public static ReplicaConfirmation Of(IConnectionMultiplexer connection, RedisCalls calls, TimeProvider clock, int replicas) =>
+    public static ReplicaConfirmation For(IConnectionMultiplexer connection, RedisCalls calls, TimeProvider clock, int replicas) =>
         Shared.GetValue(connection, static _ => new()).GetOrAdd(replicas, n => new ReplicaConfirmation(calls, clock, n));
 
     /// <summary>
     /// Returns the replication ID that a subsequent write belongs to, unless the server is replaced first.
     /// </summary>
-    public async ValueTask<string> HistoryAsync(TimeSpan bound, CancellationToken cancellationToken) =>
-        _history ??= (await calls.AskAsync(InfoAsync, bound, cancellationToken)).History;
+    public async ValueTask<string> GetReplicationIdAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        _replicationId ??= (await calls.ExecuteAsync(InfoAsync, timeout, cancellationToken)).ReplicationId;
 
     /// <summary>Completes when all replicas have every write that the server has acknowledged so far.</summary>
-    /// <param name="history">The result of <see cref="HistoryAsync"/> before the write.</param>
-    /// <param name="bound">How long to wait.</param>
+    /// <param name="replicationId">The result of <see cref="GetReplicationIdAsync"/> before the write.</param>
+    /// <param name="timeout">How long to wait.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="StoreUnavailableException">The writes could not be confirmed.</exception>
-    public async ValueTask ConfirmAsync(string history, TimeSpan bound, CancellationToken cancellationToken)
+    public async ValueTask ConfirmAsync(string replicationId, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        Found found;
+        RoundResult result;
         try
         {
-            found = await Join(bound).WaitAsync(bound, clock, cancellationToken);
+            result = await Join(timeout).WaitAsync(timeout, clock, cancellationToken);
         }
         catch (TimeoutException exception)
         {
-            throw calls.Unconfirmed(
-                string.Create(CultureInfo.InvariantCulture, $"did not report the offsets of its replicas within {bound.TotalMilliseconds:0} ms"), exception);
+            throw calls.UnconfirmedError(
+                string.Create(CultureInfo.InvariantCulture, $"did not report the offsets of its replicas within {timeout.TotalMilliseconds:0} ms"), exception);
         }
 
-        var (before, after) = found;
-        _history = after.History;
-        if (!after.IsPrimary || before.History != history || after.History != history)
-            throw calls.Unconfirmed("was restarted or replaced before its replicas confirmed a write; retrying");
-        var have = after.CountAt(before.Offset);
-        if (have < replicas || have < after.Replicas.Count)
+        var (before, after) = result;
+        _replicationId = after.ReplicationId;
+        if (!after.IsPrimary || before.ReplicationId != replicationId || after.ReplicationId != replicationId)
+            throw calls.UnconfirmedError("was restarted or replaced before its replicas confirmed a write; retrying");
+        var confirmed = after.CountAt(before.Offset);
+        if (confirmed < replicas || confirmed < after.ReplicaOffsets.Count)
         {
-            throw calls.Unconfirmed(
-                $"replicated a write to only {have} of {Math.Max(replicas, after.Replicas.Count)} replicas; "
+            throw calls.UnconfirmedError(
+                $"replicated a write to only {confirmed} of {Math.Max(replicas, after.ReplicaOffsets.Count)} replicas; "
                 + "start the others, or correct ConfirmByReplicas");
         }
     }
 
-    public void ConnectionBroke() => _history = null;
+    public void OnConnectionLost() => _replicationId = null;
 
-    public void ConnectionCameBack() => _history = null;
+    public void OnConnectionRestored() => _replicationId = null;
 
     /// <summary>Joins the next round, because the current one may have started before the caller's write.</summary>
-    private Task<Found> Join(TimeSpan bound)
+    private Task<RoundResult> Join(TimeSpan timeout)
     {
-        Round round;
-        lock (_gate)
+        Round attempt;
+        lock (_lock)
         {
-            round = _next ??= new Round();
-            round.Bound = round.Bound < bound ? round.Bound : bound;
-            if (_underWay is not null)
-                return round.Ended.Task;
-            Begin();
+            attempt = _next ??= new Round();
+            attempt.Timeout = attempt.Timeout < timeout ? attempt.Timeout : timeout;
+            if (_current is not null)
+                return attempt.Completion.Task;
+            AdvanceRound();
         }
 
-        _ = RunAsync(round);
-        return round.Ended.Task;
+        _ = RunAsync(attempt);
+        return attempt.Completion.Task;
     }
 
-    private void Begin() => (_underWay, _next) = (_next, null);
+    private void AdvanceRound() => (_current, _next) = (_next, null);
 
-    private async Task RunAsync(Round? round)
+    private async Task RunAsync(Round? attempt)
     {
-        while (round is not null)
+        while (attempt is not null)
         {
             try
             {
-                round.Ended.SetResult(await AskAsync(round.Bound!.Value));
+                attempt.Completion.SetResult(await QueryReplicasAsync(attempt.Timeout!.Value));
             }
             catch (Exception exception)
             {
                 // Only the callers of this round fail. Later rounds still run.
-                round.Ended.SetException(exception);
-                _ = round.Ended.Task.Exception;
+                attempt.Completion.SetException(exception);
+                _ = attempt.Completion.Task.Exception;
             }
 
-            lock (_gate)
+            lock (_lock)
             {
-                Begin();
-                round = _underWay;
+                AdvanceRound();
+                attempt = _current;
             }
         }
     }
 
-    private ValueTask<Found> AskAsync(TimeSpan bound)
+    private ValueTask<RoundResult> QueryReplicasAsync(TimeSpan timeout)
     {
         // Leave half of the timeout for the round trip. WAIT treats a timeout of 0 as infinite.
-        var wait = Math.Max(1, (long)(bound.TotalMilliseconds / 2));
-        return calls.AskAsync(
+        var wait = Math.Max(1, (long)(timeout.TotalMilliseconds / 2));
+        return calls.ExecuteAsync(
             async db =>
             {
                 var before = InfoAsync(db);
@@ -122,9 +122,9 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
                 var waited = db.ExecuteAsync("WAIT", replicas, wait);
                 var after = InfoAsync(db);
                 await Task.WhenAll(before, mark, waited, after);
-                return new Found(await before, await after);
+                return new RoundResult(await before, await after);
             },
-            bound,
+            timeout,
             CancellationToken.None);
     }
 
@@ -134,12 +134,12 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
     private static async Task<ReplicationState> InfoAsync(RedisTarget db) => ReplicationState.Parse(
         (string?)await db.ExecuteAsync("EVAL", "return redis.call('INFO', 'replication')", 0) ?? string.Empty);
 
-    private sealed record Found(ReplicationState Before, ReplicationState After);
+    private sealed record RoundResult(ReplicationState Before, ReplicationState After);
 
     private sealed class Round
     {
-        public TaskCompletionSource<Found> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<RoundResult> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TimeSpan? Bound { get; set; }
+        public TimeSpan? Timeout { get; set; }
     }
 }

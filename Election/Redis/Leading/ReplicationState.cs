@@ -4,14 +4,14 @@ namespace AspireElection.Stores.Redis;
 
 /// <summary>The <c>replication</c> section of a server's INFO response.</summary>
 /// <param name="IsPrimary">Whether the server accepts writes.</param>
-/// <param name="History">The replication ID of its data set. A promotion or a restart creates a new one.</param>
+/// <param name="ReplicationId">The replication ID of its data set. A promotion or a restart creates a new one.</param>
 /// <param name="Offset">The server's own replication offset.</param>
-/// <param name="Replicas">The offset of each replica, excluding replicas that are still synchronizing.</param>
-internal sealed record ReplicationState(bool IsPrimary, string History, long Offset, IReadOnlyList<long> Replicas)
+/// <param name="ReplicaOffsets">The offset of each replica, excluding replicas that are still synchronizing.</param>
+internal sealed record ReplicationState(bool IsPrimary, string ReplicationId, long Offset, IReadOnlyList<long> ReplicaOffsets)
 {
     public static ReplicationState Parse(string info)
     {
-        var (primary, history, offset) = (false, string.Empty, 0L);
+        var (primary, replicationId, offset) = (false, string.Empty, 0L);
         var replicas = new List<long>();
         foreach (var line in info.Split('\n', StringSplitOptions.TrimEntries))
         {
@@ -20,24 +20,24 @@ internal sealed record ReplicationState(bool IsPrimary, string History, long Off
             if (name == "role")
                 primary = value == "master";
             else if (name == "master_replid")
-                history = value;
+                replicationId = value;
             else if (name == "master_repl_offset")
-                offset = Whole(value);
-            else if (name.StartsWith("slave", StringComparison.Ordinal) && OffsetOf(value.Split(',')) is { } has)
-                replicas.Add(has);
+                offset = ParseInt64(value);
+            else if (name.StartsWith("slave", StringComparison.Ordinal) && OffsetOf(value.Split(',')) is { } replicaOffset)
+                replicas.Add(replicaOffset);
         }
 
-        return new ReplicationState(primary, history, offset, replicas);
+        return new ReplicationState(primary, replicationId, offset, replicas);
     }
 
     /// <summary>How many replicas have everything up to <paramref name="offset"/>.</summary>
-    public int CountAt(long offset) => Replicas.Count(r => r >= offset);
+    public int CountAt(long offset) => ReplicaOffsets.Count(r => r >= offset);
 
     private static long? OffsetOf(string[] fields) => fields.Contains("state=online")
         && Array.Find(fields, f => f.StartsWith("offset=", StringComparison.Ordinal)) is { } offset
-        ? Whole(offset["offset=".Length..])
+        ? ParseInt64(offset["offset=".Length..])
         : null;
 
-    private static long Whole(string text) =>
+    private static long ParseInt64(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

@@ -14,14 +14,14 @@ internal sealed class SentinelPoll(IConnectionMultiplexer sentinels, string serv
     /// </summary>
     private readonly ConcurrentDictionary<EndPoint, Task<SentinelReport?>> _unresponsive = new();
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private Task _current = Task.CompletedTask;
     private Task<SentinelReport[]>? _next;
 
     /// <summary>The reports of a round that starts after this call; empty if no Sentinel responds.</summary>
     public Task<SentinelReport[]> NextAsync()
     {
-        lock (_gate)
+        lock (_lock)
             return _next ??= RunAfterAsync(_current);
     }
 
@@ -29,7 +29,7 @@ internal sealed class SentinelPoll(IConnectionMultiplexer sentinels, string serv
     {
         // Yielding ensures that the caller has stored this task before the lock is entered below.
         await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
-        lock (_gate)
+        lock (_lock)
             (_current, _next) = (_next!, null);
         var reports = await Task.WhenAll(sentinels.GetServers().Where(s => s.IsConnected).Select(QueryAsync));
         return [.. reports.OfType<SentinelReport>()];

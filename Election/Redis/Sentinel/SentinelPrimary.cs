@@ -20,7 +20,7 @@ internal sealed class SentinelPrimary
     /// </summary>
     private static readonly TimeSpan EpochMemory = TimeSpan.FromSeconds(30);
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly IConnectionMultiplexer _connection;
     private readonly SentinelPoll _poll;
     private readonly TimeProvider _clock;
@@ -34,7 +34,7 @@ internal sealed class SentinelPrimary
     public EndPoint? Last => _last?.Primary;
 
     /// <summary>The instance that all stores of a client share; null if the client does not use Sentinel.</summary>
-    public static SentinelPrimary? Of(IConnectionMultiplexer connection, TimeProvider clock) =>
+    public static SentinelPrimary? For(IConnectionMultiplexer connection, TimeProvider clock) =>
         connection.Sentinels() is { } sentinels && connection.CopyOptions().ServiceName is { } service
             ? Shared.GetValue(connection, c => new(c, new SentinelPoll(sentinels, service, clock), clock))
             : null;
@@ -54,7 +54,7 @@ internal sealed class SentinelPrimary
     private async Task<EndPoint?> ResolveAsync()
     {
         var reports = await _poll.NextAsync();
-        lock (_gate)
+        lock (_lock)
         {
             var isRecent = _last is not null && _clock.GetElapsedTime(_lastAt) < EpochMemory;
             // A Sentinel that has missed the failover must not lead the store back to the old primary.

@@ -8,31 +8,31 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 /// <param name="calls">Sends the requests.</param>
 /// <param name="candidacy">The waiting candidate.</param>
-/// <param name="seat">Returns the latest known state of the lease.</param>
-internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<SeatState?> seat)
+/// <param name="getState">Returns the latest known state of the lease.</param>
+internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<LeaseState?> getState)
 {
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// The time that a leader has to notice that its connection closed. Only a second poll that finds it closed
     /// triggers the failover.
     /// </summary>
-    private static readonly TimeSpan Second = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(50);
 
-    private readonly string _me = candidacy.Id.ToString();
-    private readonly TimeSpan _bound = RequestBound.Of(candidacy.LeaseDuration);
-    private long _term;
-    private string _run = "";
+    private readonly string _candidateId = candidacy.Id.ToString();
+    private readonly TimeSpan _timeout = RequestTimeout.ForLease(candidacy.LeaseDuration);
+    private long _token;
+    private string _runId = "";
     private bool _closed;
-    private bool _isLeft;
-    private bool _hasTold;
+    private bool _isFailoverDeclined;
+    private bool _hasReportedError;
 
     /// <summary>Never disposed, because it may be canceled just as a response arrives.</summary>
-    private CancellationTokenSource Ending { get; } = new();
+    private CancellationTokenSource Stopping { get; } = new();
 
-    public void Begin() => _ = RunAsync(Ending.Token);
+    public void Start() => _ = RunAsync(Stopping.Token);
 
-    public void End() => Ending.Cancel();
+    public void Stop() => Stopping.Cancel();
 
     private async Task RunAsync(CancellationToken stop)
     {
@@ -40,9 +40,9 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
         {
             while (true)
             {
-                await Task.Delay(_closed ? Second : Period, calls.Clock, stop);
-                if (seat() is { Kind: SeatKind.Held, Line: [var first, ..] } held && first == _me)
-                    await LookAsync(held, stop);
+                await Task.Delay(_closed ? ConfirmationDelay : PollInterval, calls.Clock, stop);
+                if (getState() is { Status: LeaseStatus.Held, QueueHead: [var first, ..] } held && first == _candidateId)
+                    await PollAsync(held, stop);
                 else
                     _closed = false;
             }
@@ -53,30 +53,30 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Se
         }
     }
 
-    private async Task LookAsync(SeatState held, CancellationToken stop)
+    private async Task PollAsync(LeaseState held, CancellationToken stop)
     {
-        if (_term != held.Token)
-            (_term, _run, _closed, _isLeft) = (held.Token, "", false, false);
-        if (_closed && !_isLeft)
-            _isLeft = !candidacy.MayReplace(held.ToSighting(0).Leader!);
-        if (_isLeft)
+        if (_token != held.Token)
+            (_token, _runId, _closed, _isFailoverDeclined) = (held.Token, "", false, false);
+        if (_closed && !_isFailoverDeclined)
+            _isFailoverDeclined = !candidacy.MayReplace(held.ToSighting(0).Leader!);
+        if (_isFailoverDeclined)
             return;
-        RedisValue[] values = [_term, _run, SeatState.Milliseconds(candidacy.LeaseDuration), _closed ? 1 : 0];
+        RedisValue[] values = [_token, _runId, LeaseState.ToMilliseconds(candidacy.LeaseDuration), _closed ? 1 : 0];
         try
         {
-            var answer = (string?)await calls.SeatAsync(RedisScript.Disconnected, candidacy.Election, held.Holder, values, _bound, stop) ?? "";
-            _closed = answer == "closed";
-            if (!_closed && answer.Length > 1)
-                _run = answer;
+            var result = (string?)await calls.RunLeaseScriptAsync(RedisScript.Disconnected, candidacy.Election, held.Holder, values, _timeout, stop) ?? "";
+            _closed = result == "closed";
+            if (!_closed && result.Length > 1)
+                _runId = result;
         }
-        catch (StoreUnavailableException trouble)
+        catch (StoreUnavailableException error)
         {
             // A failed poll observed nothing, so the connection must again be seen closed twice.
             _closed = false;
-            if (!_hasTold)
-                candidacy.CannotReplace(trouble.Message);
-            _hasTold = true;
-            await Task.Delay(_bound, calls.Clock, stop);
+            if (!_hasReportedError)
+                candidacy.CannotReplace(error.Message);
+            _hasReportedError = true;
+            await Task.Delay(_timeout, calls.Clock, stop);
         }
     }
 }

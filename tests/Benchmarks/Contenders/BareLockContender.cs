@@ -6,14 +6,14 @@ namespace AspireElection.Benchmarks.Contenders;
 /// Acquires plain PostgreSQL advisory locks in one statement on an open session. This is the lower bound for an
 /// election on PostgreSQL.
 /// </summary>
-internal sealed class BareLockContender(NpgsqlConnection session, string seat, int seats) : WaitingContender
+internal sealed class BareLockContender(NpgsqlConnection session, string lockName, int lockCount) : WaitingContender
 {
     public override Task ResignAsync() => ExecuteAsync("SELECT pg_advisory_unlock_all()");
 
-    protected override async Task TakeAsync()
+    protected override async Task AcquireAsync()
     {
-        await ExecuteAsync($"SELECT count(pg_advisory_lock(hashtext('{seat}'), i)) FROM generate_series(1, {seats}) i");
-        Stamps.SayLeads();
+        await ExecuteAsync($"SELECT count(pg_advisory_lock(hashtext('{lockName}'), i)) FROM generate_series(1, {lockCount}) i");
+        ContenderEvents.ReportLeading();
     }
 
     private async Task ExecuteAsync(string sql)

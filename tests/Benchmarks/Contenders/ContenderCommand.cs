@@ -24,54 +24,54 @@ namespace AspireElection.Benchmarks.Contenders;
 /// </remarks>
 internal static class ContenderCommand
 {
-    public const string Word = "stand";
+    public const string CommandName = "stand";
 
     /// <summary>
     /// The environment variable for the connection string, whose password must not appear in the arguments.
     /// </summary>
-    public const string Connection = "STAND_CONNECTION";
+    public const string ConnectionVariable = "STAND_CONNECTION";
 
     /// <summary>The node whose requests are counted.</summary>
     public const string CountedNode = "counted";
 
-    public const string Stands = "stands";
+    public const string Campaigning = "stands";
     public const string Resigned = "resigned";
     public const string Collected = "collected";
 
     /// <summary>
     /// Runs on the main thread, so that waiting for commands does not occupy one of the few pool threads.
     /// </summary>
-    public static void Run(string[] arguments) => Obey(ContendersAsync(arguments).GetAwaiter().GetResult());
+    public static void Run(string[] arguments) => RunCommandLoop(CreateContendersAsync(arguments).GetAwaiter().GetResult());
 
-    private static async Task<List<IContender>> ContendersAsync(string[] arguments)
+    private static async Task<List<IContender>> CreateContendersAsync(string[] arguments)
     {
-        if (arguments is not [var kind, var store, var name, var seats, var node])
+        if (arguments is not [var kind, var store, var name, var count, var node])
             throw new ArgumentException("Usage: stand KIND STORE NAME COUNT NODE");
-        var connection = Environment.GetEnvironmentVariable(Connection)
-            ?? throw new ArgumentException($"{Connection} is not set; set it to the store's connection string");
+        var connection = Environment.GetEnvironmentVariable(ConnectionVariable)
+            ?? throw new ArgumentException($"{ConnectionVariable} is not set; set it to the store's connection string");
         List<IContender> contenders = kind == "bare-lock"
-            ? [new BareLockContender(await NpgsqlDataSource.Create(connection).OpenConnectionAsync(), name, Whole(seats))]
-            : [.. Enumerable.Range(0, Whole(seats)).Select(i => $"{name}-{i}").Select(await ConnectAsync(kind, store, connection, node, Elector.Lease))];
-        Stamps.Contenders = contenders.Count;
+            ? [new BareLockContender(await NpgsqlDataSource.Create(connection).OpenConnectionAsync(), name, ParseInt(count))]
+            : [.. Enumerable.Range(0, ParseInt(count)).Select(i => $"{name}-{i}").Select(await ConnectAsync(kind, store, connection, node, Elector.LeaseDuration))];
+        ContenderEvents.ContenderCount = contenders.Count;
         return contenders;
     }
 
-    private static void Obey(List<IContender> contenders)
+    private static void RunCommandLoop(List<IContender> contenders)
     {
         // Read the clock once, so that JIT compilation is not part of the first measurement.
-        _ = Stamps.Now;
-        while (Console.ReadLine() is { } order)
+        _ = ContenderEvents.Now;
+        while (Console.ReadLine() is { } command)
         {
-            switch (order)
+            switch (command)
             {
                 case "stand":
                     // Start in small batches, so that contenders that share connections can reuse an existing one.
-                    foreach (var some in contenders.Chunk(Math.Max(10, contenders.Count / 100)))
-                        Task.WhenAll(some.Select(s => s.StandAsync())).GetAwaiter().GetResult();
-                    Console.WriteLine(Stands);
+                    foreach (var batch in contenders.Chunk(Math.Max(10, contenders.Count / 100)))
+                        Task.WhenAll(batch.Select(s => s.CampaignAsync())).GetAwaiter().GetResult();
+                    Console.WriteLine(Campaigning);
                     break;
                 case "resign":
-                    Stamps.ResignAsync(() => Task.WhenAll(contenders.Select(c => c.ResignAsync()))).GetAwaiter().GetResult();
+                    ContenderEvents.ResignAsync(() => Task.WhenAll(contenders.Select(c => c.ResignAsync()))).GetAwaiter().GetResult();
                     Console.WriteLine(Resigned);
                     break;
                 case "collect":
@@ -88,43 +88,43 @@ internal static class ContenderCommand
     /// Returns a factory that creates the contender for an election. All elections share one connection if that is the
     /// library's normal usage.
     /// </summary>
-    private static async Task<Func<string, IContender>> ConnectAsync(string kind, string store, string connection, string node, TimeSpan lease)
+    private static async Task<Func<string, IContender>> ConnectAsync(string kind, string store, string connection, string node, TimeSpan leaseDuration)
     {
         switch (kind, store)
         {
             case ("voter", Names.Quorum):
-                var votes = await VotingPeer.OpenAsync(node, connection);
-                return seat => new Voter(votes, seat, lease);
+                var quorumStore = await VotingPeer.OpenAsync(node, connection);
+                return electionName => new Voter(quorumStore, electionName, leaseDuration);
             case ("election" or "neighbour" or "connected", _):
-                var seats = await OpenAsync(store, connection, node);
-                return seat => new ElectionContender(seats, seat, node, lease) { SeesDead = kind == "neighbour", SeesDisconnected = kind == "connected" };
+                var electionStore = await OpenAsync(store, connection, node);
+                return electionName => new ElectionContender(electionStore, electionName, node, leaseDuration) { FailoverOnProcessExit = kind == "neighbour", FailoverOnDisconnect = kind == "connected" };
             case ("leader-elector", Names.Kubernetes):
                 var settings = k8s.KubernetesClientConfiguration.BuildConfigFromConfigFile(connection);
                 // HTTP/2 control frames would be counted as additional requests.
                 settings.DisableHttp2 = node == CountedNode;
                 var client = new k8s.Kubernetes(settings);
-                return seat => new KubernetesClientContender(client, seat, node, lease);
+                return electionName => new KubernetesClientContender(client, electionName, node, leaseDuration);
             case ("lock", Names.Postgres):
-                return seat => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(seat, allowHashing: true), connection), isTold: false);
+                return electionName => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(electionName, allowHashing: true), connection), monitorsLoss: false);
             case ("told-lock", Names.Postgres):
                 // The monitored session is always busy. Without this setting, the server would need up to a minute to
                 // notice that the process has exited.
                 var watched = $"{connection};Options=-c client_connection_check_interval=100";
-                return seat => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(seat, allowHashing: true), watched), isTold: true);
+                return electionName => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(electionName, allowHashing: true), watched), monitorsLoss: true);
             case ("lock", Names.Redis):
                 var database = (await ConnectionMultiplexer.ConnectAsync(connection)).GetDatabase();
-                return seat => new DistributedLockContender(new RedisDistributedLock(seat, database, options => options.Expiry(lease)), isTold: true);
+                return electionName => new DistributedLockContender(new RedisDistributedLock(electionName, database, options => options.Expiry(leaseDuration)), monitorsLoss: true);
             case ("redlock", Names.Redis):
                 // Each renewal blocks a pool thread, and the client needs another one to read the response.
-                ThreadPool.SetMinThreads(2 * Names.ManyOn(store), 1);
+                ThreadPool.SetMinThreads(2 * Names.ElectionCount(store), 1);
                 var locks = RedLockFactory.Create([await ConnectionMultiplexer.ConnectAsync(connection)]);
-                return seat => new RedLockContender(locks, seat, lease);
+                return electionName => new RedLockContender(locks, electionName, leaseDuration);
             case ("job", _):
-                return seat => new JobContender(NpgsqlDataSource.Create(connection), seat, lease);
+                return electionName => new JobContender(NpgsqlDataSource.Create(connection), electionName, leaseDuration);
             case ("quartz", _):
-                return seat => new QuartzContender(connection, lease);
+                return electionName => new QuartzContender(connection, leaseDuration);
             case ("hangfire", _):
-                return seat => new HangfireContender(connection, lease);
+                return electionName => new HangfireContender(connection, leaseDuration);
             default:
                 throw new ArgumentException($"Unknown contender '{kind}' for store '{store}'.");
         }
@@ -141,5 +141,5 @@ internal static class ContenderCommand
         _ => throw new ArgumentException($"Unknown store '{store}'."),
     };
 
-    private static int Whole(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+    private static int ParseInt(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 }

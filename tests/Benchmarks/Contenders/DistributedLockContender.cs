@@ -3,31 +3,31 @@ using Medallion.Threading;
 namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>A contender that leads while it holds a DistributedLock lock.</summary>
-/// <param name="seat">The lock.</param>
-/// <param name="isTold">
+/// <param name="distributedLock">The lock.</param>
+/// <param name="monitorsLoss">
 /// Whether the leader is notified when it loses the lock, which makes the library monitor the lock.
 /// </param>
-internal sealed class DistributedLockContender(IDistributedLock seat, bool isTold) : WaitingContender
+internal sealed class DistributedLockContender(IDistributedLock distributedLock, bool monitorsLoss) : WaitingContender
 {
-    private IDistributedSynchronizationHandle? _held;
+    private IDistributedSynchronizationHandle? _handle;
 
-    public override Task ResignAsync() => _held!.DisposeAsync().AsTask();
+    public override Task ResignAsync() => _handle!.DisposeAsync().AsTask();
 
-    protected override async Task TakeAsync()
+    protected override async Task AcquireAsync()
     {
-        var held = _held = await seat.AcquireAsync();
-        Stamps.SayLeads();
-        if (isTold)
-            _ = WatchAsync(held);
+        var handle = _handle = await distributedLock.AcquireAsync();
+        ContenderEvents.ReportLeading();
+        if (monitorsLoss)
+            _ = WatchAsync(handle);
     }
 
     /// <summary>
     /// Starts monitoring once all locks are acquired. A monitored session is busy, and each further acquisition would
     /// have to interrupt it.
     /// </summary>
-    private static async Task WatchAsync(IDistributedSynchronizationHandle held)
+    private static async Task WatchAsync(IDistributedSynchronizationHandle handle)
     {
-        await Stamps.HasLedAll;
-        held.HandleLostToken.Register(static () => Console.Error.WriteLine("the lock was lost"));
+        await ContenderEvents.AllHaveLed;
+        handle.HandleLostToken.Register(static () => Console.Error.WriteLine("the lock was lost"));
     }
 }

@@ -9,12 +9,12 @@ namespace AspireElection.Benchmarks.Contenders;
 /// </summary>
 internal static class EmptyWebApplication
 {
-    public const string Word = "web";
+    public const string CommandName = "web";
     private const string Address = "http://127.0.0.1:0";
 
     public static void Run()
     {
-        using var client = Environment.GetEnvironmentVariable(ContenderCommand.Connection) is { Length: > 0 } redis ? ConnectionMultiplexer.Connect(redis) : null;
+        using var client = Environment.GetEnvironmentVariable(ContenderCommand.ConnectionVariable) is { Length: > 0 } redis ? ConnectionMultiplexer.Connect(redis) : null;
         var web = WebApplication.CreateBuilder().Build();
         web.MapGet("/", () => "Hello World!");
         _ = web.RunAsync(Address);

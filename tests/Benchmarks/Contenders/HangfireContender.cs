@@ -5,14 +5,14 @@ namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>A Hangfire server on PostgreSQL. The server that runs the single job is the leader.</summary>
 /// <param name="connection">The database's connection string.</param>
-/// <param name="lease">How long until an abandoned job becomes available to other servers.</param>
-internal sealed class HangfireContender(string connection, TimeSpan lease) : IContender
+/// <param name="leaseDuration">How long until an abandoned job becomes available to other servers.</param>
+internal sealed class HangfireContender(string connection, TimeSpan leaseDuration) : IContender
 {
     private readonly PostgreSqlStorage _storage = new(
         new Hangfire.PostgreSql.Factories.NpgsqlConnectionFactory(connection, new PostgreSqlStorageOptions()),
         new PostgreSqlStorageOptions
         {
-            InvisibilityTimeout = lease,
+            InvisibilityTimeout = leaseDuration,
             UseSlidingInvisibilityTimeout = true,
             EnableLongPolling = true,
             QueuePollInterval = TimeSpan.FromSeconds(1),
@@ -20,10 +20,10 @@ internal sealed class HangfireContender(string connection, TimeSpan lease) : ICo
 
     private BackgroundJobServer? _server;
 
-    public Task StandAsync()
+    public Task CampaignAsync()
     {
-        var known = _storage.GetMonitoringApi().GetStatistics();
-        if (known.Enqueued + known.Processing == 0)
+        var statistics = _storage.GetMonitoringApi().GetStatistics();
+        if (statistics.Enqueued + statistics.Processing == 0)
             new BackgroundJobClient(_storage).Enqueue(() => LeadAsync(CancellationToken.None));
         _server = new BackgroundJobServer(new BackgroundJobServerOptions { StopTimeout = TimeSpan.Zero }, _storage);
         return Task.CompletedTask;
@@ -38,7 +38,7 @@ internal sealed class HangfireContender(string connection, TimeSpan lease) : ICo
     /// <summary>The job. It is public because Hangfire invokes only public methods.</summary>
     public static async Task LeadAsync(CancellationToken stopping)
     {
-        Stamps.SayLeads();
+        ContenderEvents.ReportLeading();
         await Task.Delay(Timeout.Infinite, stopping);
     }
 }

@@ -9,7 +9,7 @@ internal interface IContender
     /// <summary>
     /// Acquires the leadership if it is free, and otherwise joins the queue. Returns once it leads or waits.
     /// </summary>
-    Task StandAsync();
+    Task CampaignAsync();
 
     /// <summary>Hands the leadership to a waiting contender, and does not campaign again automatically.</summary>
     Task ResignAsync();

@@ -8,32 +8,32 @@ using Npgsql;
 namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>A host that runs one leader job of this library on PostgreSQL.</summary>
-internal sealed class JobContender(NpgsqlDataSource database, string seat, TimeSpan lease) : IContender
+internal sealed class JobContender(NpgsqlDataSource database, string electionName, TimeSpan leaseDuration) : IContender
 {
     private IHost? _host;
 
-    public async Task StandAsync()
+    public async Task CampaignAsync()
     {
         _host?.Dispose();
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(database);
-        builder.AddElection(seat, options =>
+        builder.AddElection(electionName, options =>
         {
             options.NodeId = Guid.NewGuid().ToString("N");
-            options.LeaseDuration = lease;
+            options.LeaseDuration = leaseDuration;
             // Behave as if the leader were on another machine, and skip the warm-up, which the alternatives do not
             // have.
-            options.ReplacesDeadAtOnce = options.Rehearses = false;
-        }).UsePostgres().AddLeaderJob<Lead>();
+            options.FailoverOnProcessExit = options.WarmUp = false;
+        }).UsePostgres().AddLeaderJob<LeaderJob>();
         _host = builder.Build();
         await _host.StartAsync();
-        await ElectionContender.UntilInLineAsync(_host.Services.GetRequiredKeyedService<Candidate>(seat));
+        await ElectionContender.WaitUntilQueuedAsync(_host.Services.GetRequiredKeyedService<Candidate>(electionName));
     }
 
     public Task ResignAsync() => _host!.StopAsync();
 
-    private sealed class Lead : ILeaderJob
+    private sealed class LeaderJob : ILeaderJob
     {
         public string Name => "lead";
 
@@ -41,7 +41,7 @@ internal sealed class JobContender(NpgsqlDataSource database, string seat, TimeS
 
         public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
         {
-            Stamps.SayLeads();
+            ContenderEvents.ReportLeading();
             await Task.Delay(Timeout.Infinite, stopping);
             return JobOutcome.Done;
         }

@@ -5,25 +5,25 @@ using k8s.LeaderElection.ResourceLock;
 namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>KubernetesClient's leader elector, configured with the same lease duration as this library.</summary>
-internal sealed class KubernetesClientContender(IKubernetes client, string seat, string node, TimeSpan lease) : IContender
+internal sealed class KubernetesClientContender(IKubernetes client, string electionName, string node, TimeSpan leaseDuration) : IContender
 {
-    private const int MostTries = 10;
+    private const int MaxAttempts = 10;
 
-    private CancellationTokenSource _standing = new();
+    private CancellationTokenSource _campaignCancellation = new();
     private Task _running = Task.CompletedTask;
 
-    public async Task StandAsync()
+    public async Task CampaignAsync()
     {
         await _running;
-        _standing = new CancellationTokenSource();
-        var elector = new LeaderElector(new LeaderElectionConfig(new LeaseLock(client, "default", seat, $"{node}-{Guid.NewGuid():N}"))
+        _campaignCancellation = new CancellationTokenSource();
+        var elector = new LeaderElector(new LeaderElectionConfig(new LeaseLock(client, "default", electionName, $"{node}-{Guid.NewGuid():N}"))
         {
-            LeaseDuration = lease,
-            RenewDeadline = lease * 0.75,
-            RetryPeriod = lease / 5,
+            LeaseDuration = leaseDuration,
+            RenewDeadline = leaseDuration * 0.75,
+            RetryPeriod = leaseDuration / 5,
         });
-        elector.OnStartedLeading += Stamps.SayLeads;
-        _running = RunAsync(elector, _standing.Token);
+        elector.OnStartedLeading += ContenderEvents.ReportLeading;
+        _running = RunAsync(elector, _campaignCancellation.Token);
         while (elector.GetLeader() is null)
             await Task.Delay(TimeSpan.FromMilliseconds(10));
     }
@@ -31,22 +31,22 @@ internal sealed class KubernetesClientContender(IKubernetes client, string seat,
     /// <summary>Stops the elector, which cannot release the Lease.</summary>
     public async Task ResignAsync()
     {
-        await _standing.CancelAsync();
+        await _campaignCancellation.CancelAsync();
         await _running;
     }
 
     /// <summary>Restarts the elector, which stops when a request fails or it loses the leadership.</summary>
-    private static async Task RunAsync(LeaderElector elector, CancellationToken standing)
+    private static async Task RunAsync(LeaderElector elector, CancellationToken cancellation)
     {
-        for (var tries = 0; tries < MostTries && !standing.IsCancellationRequested; tries++)
+        for (var attempts = 0; attempts < MaxAttempts && !cancellation.IsCancellationRequested; attempts++)
         {
             try
             {
-                await elector.RunUntilLeadershipLostAsync(standing);
+                await elector.RunUntilLeadershipLostAsync(cancellation);
             }
             catch (Exception exception)
             {
-                if (!standing.IsCancellationRequested)
+                if (!cancellation.IsCancellationRequested)
                     await Console.Error.WriteLineAsync(exception.GetBaseException().Message);
             }
         }

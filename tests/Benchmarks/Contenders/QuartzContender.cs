@@ -4,19 +4,19 @@ namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>A node of a Quartz cluster on PostgreSQL. The node that runs the single job is the leader.</summary>
 /// <param name="connection">The database's connection string.</param>
-/// <param name="lease">How long until an unresponsive node is considered dead.</param>
-internal sealed class QuartzContender(string connection, TimeSpan lease) : IContender
+/// <param name="leaseDuration">How long until an unresponsive node is considered dead.</param>
+internal sealed class QuartzContender(string connection, TimeSpan leaseDuration) : IContender
 {
     private static readonly JobKey s_job = new("lead");
 
     /// <summary>
     /// A dead node is detected only when another node checks in, so a long interval would delay the failover.
     /// </summary>
-    private static readonly TimeSpan s_checkIn = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_checkInInterval = TimeSpan.FromSeconds(1);
 
     private IScheduler? _scheduler;
 
-    public async Task StandAsync()
+    public async Task CampaignAsync()
     {
         _scheduler = await QuartzSchedulerBuilder.Create(quartz => quartz
             .ConfigureScheduler(options =>
@@ -30,21 +30,21 @@ internal sealed class QuartzContender(string connection, TimeSpan lease) : ICont
             {
                 store.UsePostgres(connection);
                 store.ProvisionSchema();
-                store.UseClustering(cluster => (cluster.CheckinInterval, cluster.CheckinMisfireThreshold) = (s_checkIn, lease - s_checkIn));
+                store.UseClustering(cluster => (cluster.CheckinInterval, cluster.CheckinMisfireThreshold) = (s_checkInInterval, leaseDuration - s_checkInInterval));
                 store.ConfigureStore(options => options.RecoverFiringsCancelledByShutdown = true);
             })).BuildScheduler();
         if (!await _scheduler.Exists(s_job))
-            await _scheduler.ScheduleJob(JobBuilder.Create<Lead>().WithIdentity(s_job).RequestRecovery().Build(), TriggerBuilder.Create().StartNow().Build());
+            await _scheduler.ScheduleJob(JobBuilder.Create<LeaderJob>().WithIdentity(s_job).RequestRecovery().Build(), TriggerBuilder.Create().StartNow().Build());
         await _scheduler.Start();
     }
 
     public Task ResignAsync() => _scheduler!.Shutdown(waitForJobsToComplete: true).AsTask();
 
-    private sealed class Lead : IJob
+    private sealed class LeaderJob : IJob
     {
         public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken)
         {
-            Stamps.SayLeads();
+            ContenderEvents.ReportLeading();
             await Task.Delay(Timeout.Infinite, cancellationToken);
         }
     }

@@ -6,17 +6,17 @@ namespace AspireElection.Benchmarks.Contenders;
 /// A contender that leads while it holds a RedLock.net lock. Followers retry every second, as in that library's
 /// documentation.
 /// </summary>
-internal sealed class RedLockContender(IDistributedLockFactory locks, string seat, TimeSpan lease) : WaitingContender
+internal sealed class RedLockContender(IDistributedLockFactory locks, string electionName, TimeSpan leaseDuration) : WaitingContender
 {
-    private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
 
-    private IRedLock? _held;
+    private IRedLock? _lock;
 
-    public override Task ResignAsync() => _held!.DisposeAsync().AsTask();
+    public override Task ResignAsync() => _lock!.DisposeAsync().AsTask();
 
-    protected override async Task TakeAsync()
+    protected override async Task AcquireAsync()
     {
-        _held = await locks.CreateLockAsync(seat, lease, TimeSpan.MaxValue, s_retry);
-        Stamps.SayLeads();
+        _lock = await locks.CreateLockAsync(electionName, leaseDuration, TimeSpan.MaxValue, s_retryInterval);
+        ContenderEvents.ReportLeading();
     }
 }

@@ -18,7 +18,7 @@ internal sealed class IdleFollowers : IPart
     public async Task MeasureAsync(Run run)
     {
         Elector[] all = [.. await Elector.OnRedisAsync(run.Servers), .. await Elector.OnPostgresAsync(run.Servers), .. await Elector.OnKubernetesAsync(run)];
-        await Task.WhenAll(all.Select(e => run.TryAsync(e.Figure(Names.Requests), () => MeasureAsync(run, e))));
+        await Task.WhenAll(all.Select(e => run.TryAsync(e.FigureName(Names.Requests), () => MeasureAsync(run, e))));
     }
 
     private static async Task MeasureAsync(Run run, Elector elector)
@@ -35,13 +35,13 @@ internal sealed class IdleFollowers : IPart
             .Replace($"127.0.0.1:{port}", $"127.0.0.1:{proxy.Port}", StringComparison.Ordinal)
             .Replace($"Port={port}", $"Port={proxy.Port}", StringComparison.Ordinal);
         await using var leader = new ContenderProcess(elector, "leader");
-        await leader.LeadAsync();
+        await leader.BecomeLeaderAsync();
         await using var follower = new ContenderProcess(elector with { Connection = counted }, ContenderCommand.CountedNode);
-        await follower.StandAsync();
+        await follower.CampaignAsync();
         // Wait longer than one lease duration, so that the follower has announced itself before the count starts.
-        await Task.Delay(Elector.Lease * 1.2, run.Stop);
-        var before = proxy.Trips;
+        await Task.Delay(Elector.LeaseDuration * 1.2, run.Stop);
+        var before = proxy.RoundTrips;
         await Task.Delay(TimeSpan.FromMinutes(1), run.Stop);
-        run.Add(new Figure(elector.Figure(Names.Requests), string.Empty, [proxy.Trips - before]));
+        run.Add(new Figure(elector.FigureName(Names.Requests), string.Empty, [proxy.RoundTrips - before]));
     }
 }

@@ -8,14 +8,14 @@ namespace AspireElection.Benchmarks.Parts;
 /// <summary>Measures idle workers concurrently with web applications that run no election.</summary>
 internal sealed class IdleWorkers : IPart
 {
-    private const int Leases = 5;
+    private const int SampleCount = 5;
 
     /// <summary>A dozen processes start concurrently, and JIT compilation continues for a while.</summary>
     private static readonly TimeSpan s_warmUp = TimeSpan.FromSeconds(60);
 
     public string Name => "idle-workers";
 
-    public TimeSpan Estimate(Run run) => s_warmUp + (Elector.Lease * Leases);
+    public TimeSpan Estimate(Run run) => s_warmUp + (Elector.LeaseDuration * SampleCount);
 
     public async Task MeasureAsync(Run run)
     {
@@ -33,15 +33,15 @@ internal sealed class IdleWorkers : IPart
 
     private static async Task WorkersAsync(Run run, string store, int[] ports, string[] flags, string variable, string connection)
     {
-        string[] same = ["Workers.dll", "--lock-name", $"idle-{Guid.NewGuid():N}", .. flags];
-        var workers = Array.ConvertAll(ports, port => new MeasuredProcess("worker", [.. same, "--node-id", NodeAt(port), "--port", $"{port}"], variable, connection));
+        string[] commonArguments = ["Workers.dll", "--lock-name", $"idle-{Guid.NewGuid():N}", .. flags];
+        var workers = Array.ConvertAll(ports, port => new MeasuredProcess("worker", [.. commonArguments, "--node-id", NodeAt(port), "--port", $"{port}"], variable, connection));
         try
         {
             var costs = await Task.WhenAll(workers.Select(worker => CostsAsync(worker, run.Stop)));
             // Query the roles afterward, so that the requests are not included in the cost.
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-            var answers = await Task.WhenAll(ports.Select(port => http.GetAsync($"http://127.0.0.1:{port}/leader", run.Stop)));
-            var byRole = costs.Zip(answers).ToLookup(worker => worker.Second.IsSuccessStatusCode, worker => worker.First);
+            var responses = await Task.WhenAll(ports.Select(port => http.GetAsync($"http://127.0.0.1:{port}/leader", run.Stop)));
+            var byRole = costs.Zip(responses).ToLookup(worker => worker.Second.IsSuccessStatusCode, worker => worker.First);
             Add(run, store, Names.Own, Role.Leader, byRole[true].Single());
             Add(run, store, Names.Own, Role.Follower, byRole[false].First());
         }
@@ -56,28 +56,28 @@ internal sealed class IdleWorkers : IPart
     /// Measures an empty web application with the worker's runtime settings, which use fewer resources than the
     /// defaults.
     /// </summary>
-    private static async Task WebAsync(Run run, string who, string redis)
+    private static async Task WebAsync(Run run, string subject, string redis)
     {
         await using var web = new MeasuredProcess(
-            "web application", ["exec", "--runtimeconfig", "Workers.runtimeconfig.json", MeasuredProcess.Benchmarks, EmptyWebApplication.Word], ContenderCommand.Connection, redis);
+            "web application", ["exec", "--runtimeconfig", "Workers.runtimeconfig.json", MeasuredProcess.Benchmarks, EmptyWebApplication.CommandName], ContenderCommand.ConnectionVariable, redis);
         var costs = await CostsAsync(web, run.Stop);
-        Add(run, Names.Worker, who, Role.Leader, costs);
-        Add(run, Names.Worker, who, Role.Follower, costs);
+        Add(run, Names.Worker, subject, Role.Leader, costs);
+        Add(run, Names.Worker, subject, Role.Follower, costs);
     }
 
     private static async Task<Costs> CostsAsync(MeasuredProcess process, CancellationToken stop)
     {
         await Task.Delay(s_warmUp, stop);
         Costs costs = [];
-        for (var i = 0; i < Leases; i++)
-            costs.Add(await process.CostAsync(Elector.Lease, stop));
+        for (var i = 0; i < SampleCount; i++)
+            costs.Add(await process.MeasureCostAsync(Elector.LeaseDuration, stop));
         return costs;
     }
 
-    private static void Add(Run run, string store, string who, Role role, Costs costs)
+    private static void Add(Run run, string store, string subject, Role role, Costs costs)
     {
-        run.Add(new Figure(Names.Of(store, who, Names.IdleProcessor(role)), "% of a core", costs.ConvertAll(c => c.Percent)));
-        run.Add(new Figure(Names.Of(store, who, Names.WakeUps(role)), string.Empty, costs.ConvertAll(c => Math.Round(c.WakeUps, 1))));
+        run.Add(new Figure(Names.Of(store, subject, Names.IdleProcessor(role)), "% of a core", costs.ConvertAll(c => c.Percent)));
+        run.Add(new Figure(Names.Of(store, subject, Names.WakeUps(role)), string.Empty, costs.ConvertAll(c => Math.Round(c.WakeUps, 1))));
     }
 
     private static int[] Ports(int count) => [.. Enumerable.Range(0, count).Select(_ => FreePorts.Next())];

@@ -12,23 +12,23 @@ namespace AspireElection.Benchmarks.Processes;
 internal sealed record Elector(string Store, string Name, string Kind, string Connection)
 {
     /// <summary>The lease duration of every contender that uses leases, which is this library's default.</summary>
-    public static readonly TimeSpan Lease = new ElectionOptions().LeaseDuration;
+    public static readonly TimeSpan LeaseDuration = new ElectionOptions().LeaseDuration;
 
     /// <summary>The prefix of the election names.</summary>
-    public string Seat { get; private init; } = NewSeat();
+    public string ElectionPrefix { get; private init; } = NewElectionPrefix();
 
     /// <summary>The number of elections in which each process campaigns.</summary>
-    public int Seats { get; init; } = 1;
+    public int ElectionCount { get; init; } = 1;
 
     public static async Task<Elector[]> OnRedisAsync(Servers servers) =>
         On(Names.Redis, (await servers.RedisAsync()).ConnectionString, (Names.Own, "election"), (Names.Lock, "lock"), (Names.RedLock, "redlock"));
 
     public static async Task<Elector[]> OnPostgresAsync(Servers servers) =>
-        On(Names.Postgres, await servers.NewDatabaseAsync(), (Names.Own, "election"), (Names.Lock, "lock"), (Names.ToldLock, "told-lock"));
+        On(Names.Postgres, await servers.NewDatabaseAsync(), (Names.Own, "election"), (Names.Lock, "lock"), (Names.MonitoredLock, "told-lock"));
 
     public static async Task<Elector> BareLockAsync(Servers servers) => new(Names.Postgres, Names.BareLock, "bare-lock", await servers.NewDatabaseAsync());
 
-    public static async Task<Elector[]> OfJobsAsync(Servers servers) =>
+    public static async Task<Elector[]> ForJobsAsync(Servers servers) =>
         On(Names.Job, await servers.NewDatabaseAsync(), (Names.Own, "job"), (Names.Quartz, "quartz"), (Names.Hangfire, "hangfire"));
 
     public static async Task<Elector> OnEtcdAsync(Servers servers) => new(Names.Etcd, Names.Own, "election", (await servers.EtcdAsync()).ConnectionString);
@@ -45,22 +45,22 @@ internal sealed record Elector(string Store, string Name, string Kind, string Co
     {
         Elector[] all = [];
         if (!KubernetesServer.IsAvailable)
-            run.CannotMeasure(Names.Kubernetes, "kube-apiserver is not in PATH, and fetching it requires micromamba, mamba or conda");
+            run.ReportNotMeasured(Names.Kubernetes, "kube-apiserver is not in PATH, and fetching it requires micromamba, mamba or conda");
         else
-            await run.TryAsync(Names.Kubernetes, async () => all = Through((await run.Servers.KubernetesAsync()).Port));
+            await run.TryAsync(Names.Kubernetes, async () => all = CreateForPort((await run.Servers.KubernetesAsync()).Port));
         return all;
 
-        Elector[] Through(int port) => On(Names.Kubernetes, run.Servers.Kubeconfig(port), (Names.Own, "election"), (Names.LeaderElector, "leader-elector"));
+        Elector[] CreateForPort(int port) => On(Names.Kubernetes, run.Servers.Kubeconfig(port), (Names.Own, "election"), (Names.LeaderElector, "leader-elector"));
     }
 
     /// <summary>
     /// Returns a copy with new election names, so that no leases or dead members remain from earlier processes.
     /// </summary>
-    public Elector Anew() => this with { Seat = NewSeat() };
+    public Elector WithNewElections() => this with { ElectionPrefix = NewElectionPrefix() };
 
-    public string Figure(string what) => Names.Of(Store, Name, what);
+    public string FigureName(string measurement) => Names.Of(Store, Name, measurement);
 
-    private static string NewSeat() => $"seat-{Random.Shared.Next():x8}";
+    private static string NewElectionPrefix() => $"seat-{Random.Shared.Next():x8}";
 
     private static Elector[] On(string store, string connection, params (string Name, string Kind)[] all) =>
         [.. all.Select(a => new Elector(store, a.Name, a.Kind, connection))];

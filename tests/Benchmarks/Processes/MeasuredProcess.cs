@@ -13,7 +13,7 @@ namespace AspireElection.Benchmarks.Processes;
 /// </param>
 /// <param name="connection">The connection string.</param>
 internal partial class MeasuredProcess(string name, string[] arguments, string variable, string connection)
-    : OrderedProcess(name, new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = AppContext.BaseDirectory, Environment = { [variable] = connection } })
+    : ControlledProcess(name, new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = AppContext.BaseDirectory, Environment = { [variable] = connection } })
 {
     /// <summary>The file name of the benchmark assembly.</summary>
     public const string Benchmarks = "Benchmarks.dll";
@@ -21,34 +21,34 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
     /// <summary>
     /// Measures CPU usage, in percent of one core, and thread wake-ups per second over the given time.
     /// </summary>
-    public async Task<(double Percent, double WakeUps)> CostAsync(TimeSpan time, CancellationToken stop)
+    public async Task<(double Percent, double WakeUps)> MeasureCostAsync(TimeSpan time, CancellationToken stop)
     {
-        var (at, used, sleeps) = (Stopwatch.GetTimestamp(), ProcessorSeconds(), SleepsOfThreads());
+        var (startedAt, used, contextSwitches) = (Stopwatch.GetTimestamp(), ReadCpuSeconds(), ReadContextSwitches());
         await Task.Delay(time, stop);
-        var seconds = Stopwatch.GetElapsedTime(at).TotalSeconds;
-        return (100 * (ProcessorSeconds() - used) / seconds, SleepsOfThreads().Sum(t => t.Value - sleeps.GetValueOrDefault(t.Key)) / seconds);
+        var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
+        return (100 * (ReadCpuSeconds() - used) / seconds, ReadContextSwitches().Sum(t => t.Value - contextSwitches.GetValueOrDefault(t.Key)) / seconds);
     }
 
     /// <summary>
     /// Reads the process's CPU clock. .NET reports another process's CPU time in steps of 10 ms, which is what an idle
     /// process uses in half a minute.
     /// </summary>
-    private double ProcessorSeconds()
+    private double ReadCpuSeconds()
     {
         Span<long> time = stackalloc long[2];
-        if (ProcessorClockOf(Process.Id, out var clock) != 0 || ReadClock(clock, time) != 0)
+        if (GetCpuClock(Process.Id, out var clock) != 0 || ReadClock(clock, time) != 0)
             throw new InvalidOperationException("the measured process has exited");
         return time[0] + time[1] / 1e9;
     }
 
-    private Dictionary<string, long> SleepsOfThreads()
+    private Dictionary<string, long> ReadContextSwitches()
     {
-        var sleeps = new Dictionary<string, long>();
+        var contextSwitches = new Dictionary<string, long>();
         foreach (var thread in Directory.GetDirectories($"/proc/{Process.Id}/task"))
         {
             try
             {
-                sleeps[thread] = Status(thread, "voluntary_ctxt_switches:");
+                contextSwitches[thread] = ReadStatusField(thread, "voluntary_ctxt_switches:");
             }
             catch (IOException)
             {
@@ -56,14 +56,14 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
             }
         }
 
-        return sleeps;
+        return contextSwitches;
     }
 
-    private static long Status(string folder, string field) => long.Parse(
+    private static long ReadStatusField(string folder, string field) => long.Parse(
         File.ReadLines($"{folder}/status").First(l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..], CultureInfo.InvariantCulture);
 
     [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
-    private static partial int ProcessorClockOf(int process, out int clock);
+    private static partial int GetCpuClock(int process, out int clock);
 
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     private static partial int ReadClock(int clock, Span<long> time);

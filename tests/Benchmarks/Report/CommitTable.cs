@@ -5,24 +5,24 @@ namespace AspireElection.Benchmarks.Report;
 /// <summary>Copies the latest results into <c>committed.json</c> and regenerates the benchmark page.</summary>
 internal static class CommitTable
 {
-    /// <param name="again">The parts to take from the last run that used <c>--only</c>.</param>
-    public static int Copy(IReadOnlyList<string> again)
+    /// <param name="remeasuredParts">The parts to take from the last run that used <c>--only</c>.</param>
+    public static int Copy(IReadOnlyList<string> remeasuredParts)
     {
-        var (before, quick) = (Committed.Read(Folders.CommittedFile), Committed.ReadFile<QuickHistory>($"{Folders.Quick}.json"));
-        var full = Committed.ReadFile<Findings>($"{Folders.Full}.json") ?? before.Full;
-        if (again.Count > 0)
+        var (previous, quick) = (Committed.Read(Folders.CommittedFile), Committed.ReadFile<QuickHistory>($"{Folders.Quick}.json"));
+        var full = Committed.ReadFile<Findings>($"{Folders.Full}.json") ?? previous.Full;
+        if (remeasuredParts.Count > 0)
         {
-            var later = Committed.ReadFile<Findings>($"{Folders.Partial}.json")
-                ?? throw new FormatException($"--only: no partial run was found; first run ./run bench --only {again[0]}");
-            full = full?.With(later, again) ?? later;
+            var partial = Committed.ReadFile<Findings>($"{Folders.Partial}.json")
+                ?? throw new FormatException($"--only: no partial run was found; first run ./run bench --only {remeasuredParts[0]}");
+            full = full?.With(partial, remeasuredParts) ?? partial;
         }
 
         if (full is null && quick is null)
             throw new FormatException("No results were found: first run ./run bench and ./run bench --quick");
 
         // Drop the results of parts that no longer exist.
-        full = full is null ? null : full with { Rows = [.. full.Rows.Where(r => Catalogue.All.Any(p => p.Name == r.Part))] };
-        var committed = Committed.From(full, quick, before);
+        full = full is null ? null : full with { Rows = [.. full.Rows.Where(r => Catalog.All.Any(p => p.Name == r.Part))] };
+        var committed = Committed.From(full, quick, previous);
         Committed.WriteFile(Folders.CommittedFile, committed);
         if (committed.Full is { } copied)
             File.WriteAllText(Folders.CommittedPage, FiguresPage.Text(copied));

@@ -12,17 +12,17 @@ internal sealed record Comparison(string Figure, double? Committed, double? Meas
     /// <summary>
     /// A ratio that exceeds the committed one by more than this factor is a regression rather than noise.
     /// </summary>
-    public const double Most = 1.5;
+    public const double MaxRegressionFactor = 1.5;
 
-    private static readonly string[] Heads = ["ratio", "committed:", "now:", ""];
+    private static readonly string[] s_headers = ["ratio", "committed:", "now:", ""];
 
-    public bool IsWorse => Committed is { } before && Measured is { } now && now > before * Most;
+    public bool IsWorse => Committed is { } before && Measured is { } now && now > before * MaxRegressionFactor;
 
     private string Verdict => (Committed, Measured) switch
     {
         (null, _) => "new",
         (_, null) => "not measured",
-        _ => IsWorse ? $"✗ more than {Numbers.Text(Most)} ×" : "✓",
+        _ => IsWorse ? $"✗ more than {Numbers.Text(MaxRegressionFactor)} ×" : "✓",
     };
 
     /// <summary>Compares every ratio that is committed or was measured, using the best of its measurements.</summary>
@@ -35,8 +35,8 @@ internal sealed record Comparison(string Figure, double? Committed, double? Meas
     ];
 
     public static string Table(IEnumerable<Comparison> all) =>
-        TextTable.Of(Heads, all.Select(c => (IReadOnlyList<string>)[c.Figure, Numbers.Text(c.Committed), Numbers.Text(c.Measured), c.Verdict]));
+        TextTable.Of(s_headers, all.Select(c => (IReadOnlyList<string>)[c.Figure, Numbers.Text(c.Committed), Numbers.Text(c.Measured), c.Verdict]));
 
     /// <summary>The error message for a regression.</summary>
-    public string Complaint => $"{Figure}: {Numbers.Text(Measured)} times its peer, compared with {Numbers.Text(Committed)} in committed.json: a regression of more than 50%";
+    public string RegressionMessage => $"{Figure}: {Numbers.Text(Measured)} times its peer, compared with {Numbers.Text(Committed)} in committed.json: a regression of more than 50%";
 }

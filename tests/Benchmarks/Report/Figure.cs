@@ -15,12 +15,12 @@ internal sealed record Figure(string Name, string Unit, IReadOnlyList<double> Va
     /// <summary>The name of the figure of the same run that this one is compared with.</summary>
     public string? Peer { get; init; }
 
-    public double Median => At(0.5);
+    public double Median => Quantile(0.5);
 
     /// <summary>Returns a quantile of the values, from 0 (the minimum) to 1 (the maximum).</summary>
-    public double At(double part)
+    public double Quantile(double fraction)
     {
         var sorted = Values.Order().ToList();
-        return sorted[(int)Math.Round((sorted.Count - 1) * part)];
+        return sorted[(int)Math.Round((sorted.Count - 1) * fraction)];
     }
 }

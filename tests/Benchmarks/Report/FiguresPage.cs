@@ -9,7 +9,7 @@ internal static class FiguresPage
     [
         (Names.Lock, "Defaults. On Redis, a waiter polls after up to 0.8 s; a shorter `BusyWaitSleepTime` is faster " +
             "but costs more requests."),
-        (Names.ToldLock, "A leader needs this token to learn that it has lost the lock. The token keeps the session " +
+        (Names.MonitoredLock, "A leader needs this token to learn that it has lost the lock. The token keeps the session " +
             "busy, so PostgreSQL is set to check the client every 100 ms (`client_connection_check_interval`, off " +
             "by default)."),
         (Names.RedLock, "Retries every second, in addition to its internal retries. Its renewals block threads, so " +
@@ -49,7 +49,7 @@ internal static class FiguresPage
             {string.Concat(gaps)}
             ## Where other libraries are better
 
-            {string.Join('\n', table.Better.DefaultIfEmpty("No other library is better in any row."))}
+            {string.Join('\n', table.Disadvantages.DefaultIfEmpty("No other library is better in any row."))}
 
             ## Method
 

@@ -3,20 +3,20 @@ namespace AspireElection.Benchmarks.Report;
 /// <summary>Formats the medians of a run as tables that compare this library with the others.</summary>
 internal sealed class FiguresTable(Dictionary<string, Row> rows)
 {
-    private static readonly string[] s_heads = ["measurement", $"{Names.Own}:", "others:", ":"];
+    private static readonly string[] s_headers = ["measurement", $"{Names.Own}:", "others:", ":"];
     private static readonly string[] s_otherStores = [Names.Etcd, Names.Quorum, Names.Files];
-    private static readonly string[] s_ofOtherStores = [Names.Resigned, Names.Killed, Names.IdleProcessor(Role.Follower), Names.WakeUps(Role.Follower)];
+    private static readonly string[] s_otherStoreMeasurements = [Names.Resigned, Names.Killed, Names.IdleProcessor(Role.Follower), Names.WakeUps(Role.Follower)];
 
     public static FiguresTable Of(Findings findings) => new(findings.Rows.DistinctBy(r => r.Figure).ToDictionary(r => r.Figure));
 
     public string Text => $"""
-        {TextTable.Of(s_heads, Group.All.SelectMany(Lines))}
+        {TextTable.Of(s_headers, Group.All.SelectMany(Lines))}
 
         A dash means that the library has no such mode, so its failover row applies.
 
         {Names.Own} on the other stores:
 
-        {TextTable.Of(["measurement", .. s_otherStores.Select(s => $"{s}:")], s_ofOtherStores.Select(OnOtherStores))}
+        {TextTable.Of(["measurement", .. s_otherStores.Select(s => $"{s}:")], s_otherStoreMeasurements.Select(OnOtherStores))}
 
         Reading `IsLeader` takes {Cell(rows.GetValueOrDefault(Names.IsLeader))} on every store.
         """;
@@ -25,16 +25,16 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
     /// The lines of a Markdown table that explains each row in which another library has a lower median. Rows with the
     /// same explanation share a line. Empty if there is no such row.
     /// </summary>
-    public IEnumerable<string> Better
+    public IEnumerable<string> Disadvantages
     {
         get
         {
             var lines = (
-                from place in Group.All
-                from row in place.Rows
-                let own = Find(place.Store, Names.Own, row.What)?.Median
-                where place.Others.Any(o => Find(place.Store, o, row.What)?.Median < own)
-                group (place.Store, row.What) by row.Why into same
+                from comparison in Group.All
+                from row in comparison.Rows
+                let own = Find(comparison.Store, Names.Own, row.What)?.Median
+                where comparison.Others.Any(o => Find(comparison.Store, o, row.What)?.Median < own)
+                group (comparison.Store, row.What) by row.Why into same
                 let stores = same.Distinct().GroupBy(r => r.Store, r => r.What)
                 select $"| {string.Join("; ", stores.Select(s => $"{s.Key}: {string.Join(", ", s)}"))} | {same.Key} |")
                 .ToList();
@@ -42,18 +42,18 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
         }
     }
 
-    private IEnumerable<string[]> Lines(Group place)
+    private IEnumerable<string[]> Lines(Group comparison)
     {
-        yield return Full([$"**{place.Title}**", string.Empty, .. place.Others.Select(o => $"**{o}**")]);
-        foreach (var (what, why) in place.Rows)
-            yield return Full([what, Cell(Find(place.Store, Names.Own, what)), .. place.Others.Select(o => why is null ? "–" : Cell(Find(place.Store, o, what)))]);
+        yield return PadRow([$"**{comparison.Title}**", string.Empty, .. comparison.Others.Select(o => $"**{o}**")]);
+        foreach (var (measurement, explanation) in comparison.Rows)
+            yield return PadRow([measurement, Cell(Find(comparison.Store, Names.Own, measurement)), .. comparison.Others.Select(o => explanation is null ? "–" : Cell(Find(comparison.Store, o, measurement)))]);
     }
 
-    private string[] OnOtherStores(string what) => [what, .. s_otherStores.Select(store => Cell(Find(store, Names.Own, what)))];
+    private string[] OnOtherStores(string measurement) => [measurement, .. s_otherStores.Select(store => Cell(Find(store, Names.Own, measurement)))];
 
-    private Row? Find(string store, string who, string what) => rows.GetValueOrDefault(Names.Of(store, who, what));
+    private Row? Find(string store, string library, string measurement) => rows.GetValueOrDefault(Names.Of(store, library, measurement));
 
-    private static string[] Full(string[] cells) => [.. cells, .. Enumerable.Repeat(string.Empty, s_heads.Length - cells.Length)];
+    private static string[] PadRow(string[] cells) => [.. cells, .. Enumerable.Repeat(string.Empty, s_headers.Length - cells.Length)];
 
     private static string Cell(Row? row) => row switch
     {

@@ -11,7 +11,7 @@ namespace AspireElection.Benchmarks.Report;
 /// <param name="Rows">The measured figures.</param>
 /// <param name="NotMeasured">The figures that could not be measured, with the reasons.</param>
 /// <param name="Broken">The errors and invariant violations that were observed.</param>
-/// <param name="Told">Notes for the reader, such as rounds that failed.</param>
+/// <param name="Notes">Notes for the reader, such as rounds that failed.</param>
 internal sealed record Findings(
     bool Quick,
     int Rounds,
@@ -21,7 +21,7 @@ internal sealed record Findings(
     IReadOnlyList<Row> Rows,
     IReadOnlyList<NotMeasured> NotMeasured,
     IReadOnlyList<string> Broken,
-    [property: JsonPropertyName("told")] IReadOnlyList<string> Told)
+    [property: JsonPropertyName("told")] IReadOnlyList<string> Notes)
 {
     /// <summary>Each figure's ratio to its peer.</summary>
     [JsonIgnore]
@@ -41,15 +41,15 @@ internal sealed record Findings(
             Rows = [.. rows],
             Machine = later.Machine with { Servers = Machine.Servers.Concat(later.Machine.Servers).DistinctBy(s => s.Key).ToDictionary() },
             NotMeasured = [.. NotMeasured.Where(n => !parts.Contains(n.Part)), .. later.NotMeasured.Where(n => parts.Contains(n.Part))],
-            Broken = [.. Broken.Where(b => !IsOf(parts, b)), .. later.Broken.Where(b => IsOf(parts, b))],
-            Told =
+            Broken = [.. Broken.Where(b => !BelongsTo(parts, b)), .. later.Broken.Where(b => BelongsTo(parts, b))],
+            Notes =
             [
-                .. Told.Where(t => !IsOf(parts, t)),
-                .. later.Told.Where(t => IsOf(parts, t)),
+                .. Notes.Where(t => !BelongsTo(parts, t)),
+                .. later.Notes.Where(t => BelongsTo(parts, t)),
                 .. parts.Select(p => $"{p}: measured separately, {later.Began:yyyy-MM-dd HH:mm} UTC, commit {later.Machine.Commit}"),
             ],
         };
     }
 
-    private static bool IsOf(IReadOnlyList<string> parts, string told) => parts.Any(p => told.StartsWith($"{p}: ", StringComparison.Ordinal));
+    private static bool BelongsTo(IReadOnlyList<string> parts, string message) => parts.Any(p => message.StartsWith($"{p}: ", StringComparison.Ordinal));
 }

@@ -48,8 +48,8 @@ internal static class MachineFacts
         // Git runs through the shell, so that a missing git gives an exit code instead of an exception.
         var start = new ProcessStartInfo("sh", ["-c", $"git {arguments}"]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Folders.Root };
         using var git = Process.Start(start)!;
-        var answer = git.StandardOutput.ReadToEnd().Trim();
+        var output = git.StandardOutput.ReadToEnd().Trim();
         git.WaitForExit();
-        return git.ExitCode == 0 ? answer : string.Empty;
+        return git.ExitCode == 0 ? output : string.Empty;
     }
 }

@@ -8,7 +8,7 @@ internal static class Names
 {
     public const string Own = "AspireElection";
     public const string Lock = "DistributedLock";
-    public const string ToldLock = "DistributedLock + HandleLostToken";
+    public const string MonitoredLock = "DistributedLock + HandleLostToken";
     public const string BareLock = "bare advisory lock";
     public const string RedLock = "RedLock.net";
     public const string LeaderElector = "KubernetesClient";
@@ -28,9 +28,9 @@ internal static class Names
 
     public const string Resigned = "handover";
     public const string Killed = "failover";
-    public const string KilledConnected = "failover with `FailoverOnDisconnect`";
-    public const string KilledNear = "failover on the same machine";
-    public const string KilledOfMany = "failover of 2,000 elections";
+    public const string KilledWithDisconnectFailover = "failover with `FailoverOnDisconnect`";
+    public const string KilledOnSameMachine = "failover on the same machine";
+    public const string KilledWithManyElections = "failover of 2,000 elections";
     public const string Requests = "idle follower's requests per minute";
     public const string IsLeader = "reading IsLeader";
 
@@ -38,15 +38,15 @@ internal static class Names
     /// Returns how many elections one process leads in the scale benchmark. A thousand would keep a Kubernetes API
     /// server busy.
     /// </summary>
-    public static int ManyOn(string store) => store == Kubernetes ? 20 : 1_000;
+    public static int ElectionCount(string store) => store == Kubernetes ? 20 : 1_000;
 
-    public static string Processor(string store) => $"CPU time of {Numbers.Text(ManyOn(store))} elections";
+    public static string Processor(string store) => $"CPU time of {Numbers.Text(ElectionCount(store))} elections";
 
-    public static string Memory(string store) => $"memory of {Numbers.Text(ManyOn(store))} elections";
+    public static string Memory(string store) => $"memory of {Numbers.Text(ElectionCount(store))} elections";
 
     public static string IdleProcessor(Role role) => $"idle {role.ToString().ToLowerInvariant()}'s CPU time";
 
     public static string WakeUps(Role role) => $"idle {role.ToString().ToLowerInvariant()}'s wake-ups per second";
 
-    public static string Of(string store, string who, string what) => $"{store}, {who}: {what}";
+    public static string Of(string store, string library, string measurement) => $"{store}, {library}: {measurement}";
 }

@@ -9,24 +9,24 @@ namespace AspireElection.Benchmarks.Report;
 /// </summary>
 internal static class Progress
 {
-    private static readonly TimeSpan Terminal = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Elsewhere = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_terminalInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_redirectedInterval = TimeSpan.FromSeconds(10);
     private static readonly Lock s_gate = new();
     private static long s_shownAt;
-    private static long s_partBeganAt = Stopwatch.GetTimestamp();
+    private static long s_partStartedAt = Stopwatch.GetTimestamp();
     private static TimeSpan s_partEstimate;
-    private static TimeSpan s_afterwards;
+    private static TimeSpan s_laterPartsEstimate;
     private static string s_part = string.Empty;
 
     /// <summary>Reports the start of a benchmark part.</summary>
     /// <param name="part">The part's name.</param>
     /// <param name="estimate">The part's estimated duration.</param>
-    /// <param name="afterwards">The estimated duration of all later parts.</param>
-    public static void Begin(string part, TimeSpan estimate, TimeSpan afterwards)
+    /// <param name="laterPartsEstimate">The estimated duration of all later parts.</param>
+    public static void StartPart(string part, TimeSpan estimate, TimeSpan laterPartsEstimate)
     {
         lock (s_gate)
         {
-            (s_part, s_partEstimate, s_afterwards, s_partBeganAt, s_shownAt) = (part, estimate, afterwards, Stopwatch.GetTimestamp(), 0);
+            (s_part, s_partEstimate, s_laterPartsEstimate, s_partStartedAt, s_shownAt) = (part, estimate, laterPartsEstimate, Stopwatch.GetTimestamp(), 0);
             Write(string.Empty);
         }
     }
@@ -38,16 +38,16 @@ internal static class Progress
     }
 
     /// <summary>Writes a line that is not overwritten.</summary>
-    public static void Tell(string line)
+    public static void WriteLine(string line)
     {
         lock (s_gate)
         {
-            Blank();
+            ClearLine();
             Console.Error.WriteLine(line);
         }
     }
 
-    private static void Blank()
+    private static void ClearLine()
     {
         if (!Console.IsErrorRedirected)
             Console.Error.Write($"\r{new string(' ', 78)}\r");
@@ -55,11 +55,11 @@ internal static class Progress
 
     private static void Write(string text)
     {
-        if (s_shownAt != 0 && Stopwatch.GetElapsedTime(s_shownAt) < (Console.IsErrorRedirected ? Elsewhere : Terminal))
+        if (s_shownAt != 0 && Stopwatch.GetElapsedTime(s_shownAt) < (Console.IsErrorRedirected ? s_redirectedInterval : s_terminalInterval))
             return;
         s_shownAt = Stopwatch.GetTimestamp();
-        var rest = s_partEstimate - Stopwatch.GetElapsedTime(s_partBeganAt);
-        var left = s_afterwards + (rest > TimeSpan.Zero ? rest : TimeSpan.Zero);
+        var rest = s_partEstimate - Stopwatch.GetElapsedTime(s_partStartedAt);
+        var left = s_laterPartsEstimate + (rest > TimeSpan.Zero ? rest : TimeSpan.Zero);
         var line = string.Create(CultureInfo.InvariantCulture, $"{s_part}: {text}{(text.Length > 0 ? ", " : string.Empty)}about {Text(left)} left");
         if (Console.IsErrorRedirected)
             Console.Error.WriteLine(line);

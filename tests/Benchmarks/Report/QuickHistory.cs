@@ -11,7 +11,7 @@ internal sealed record QuickRatios(string Commit, DateTimeOffset Began, Machine 
 /// <param name="Ratios">The ratios of each run, oldest first.</param>
 internal sealed record QuickHistory(string Commit, Findings Last, IReadOnlyList<IReadOnlyDictionary<string, double>> Ratios)
 {
-    private const int Most = 9;
+    private const int MaxRuns = 9;
 
     [JsonIgnore]
     public IReadOnlyDictionary<string, double> Medians => Ratios.SelectMany(r => r.Keys).Distinct().Order(StringComparer.Ordinal).ToDictionary(
@@ -19,8 +19,8 @@ internal sealed record QuickHistory(string Commit, Findings Last, IReadOnlyList<
         figure => Ratios.Where(r => r.ContainsKey(figure)).Select(r => r[figure]).Order().ToList() is var all ? all[all.Count / 2] : 0);
 
     /// <summary>Adds a run to the history, and discards the earlier runs if they measured another commit.</summary>
-    public static QuickHistory After(QuickHistory? before, Findings run, IReadOnlyDictionary<string, double> ratios) => new(
+    public static QuickHistory Append(QuickHistory? previous, Findings run, IReadOnlyDictionary<string, double> ratios) => new(
         run.Machine.Commit,
         run,
-        before is not null && before.Commit == run.Machine.Commit ? [.. before.Ratios.TakeLast(Most - 1), ratios] : [ratios]);
+        previous is not null && previous.Commit == run.Machine.Commit ? [.. previous.Ratios.TakeLast(MaxRuns - 1), ratios] : [ratios]);
 }

@@ -32,11 +32,11 @@ internal sealed record Row(
     {
         var medians = figures.DistinctBy(f => f.Name).ToDictionary(f => f.Name, f => f.Median);
         return [.. figures.Select(f => new Row(
-            f.Part, f.Name, f.Unit, f.Values.Count, f.Failed, Short(f.At(0.05)), Short(f.Median), Short(f.At(0.95)), Short(f.At(1)), f.Peer,
-            f.Peer is { } peer && medians.TryGetValue(peer, out var median) && median > 0 ? Short(f.Median / median) : null))];
+            f.Part, f.Name, f.Unit, f.Values.Count, f.Failed, RoundToSignificantDigits(f.Quantile(0.05)), RoundToSignificantDigits(f.Median), RoundToSignificantDigits(f.Quantile(0.95)), RoundToSignificantDigits(f.Quantile(1)), f.Peer,
+            f.Peer is { } peer && medians.TryGetValue(peer, out var median) && median > 0 ? RoundToSignificantDigits(f.Median / median) : null))];
     }
 
     /// <summary>Rounds to four significant digits, which is more than the precision of any measurement.</summary>
-    private static double Short(double value) =>
+    private static double RoundToSignificantDigits(double value) =>
         value == 0 ? 0 : Math.Round(value, (int)Math.Clamp(3 - Math.Floor(Math.Log10(Math.Abs(value))), 0, 12));
 }

@@ -8,12 +8,12 @@ namespace AspireElection.Benchmarks.Rounds;
 /// the follower leads. A failed round is counted, and the next round starts with new processes.
 /// </summary>
 /// <param name="elector">The library and store to measure.</param>
-/// <param name="what">
+/// <param name="measurement">
 /// The row of the results table. The leader resigns for <see cref="Names.Resigned"/> and is killed for any other row.
 /// </param>
-internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
+internal sealed class Pair(Elector elector, string measurement) : IAsyncDisposable
 {
-    private const int MostFailures = 3;
+    private const int MaxFailures = 3;
 
     private readonly List<double> _milliseconds = [];
     private Elector _elector = elector;
@@ -23,40 +23,40 @@ internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
     private int _failed;
 
     /// <summary>Whether each round uses a new election.</summary>
-    public bool BeginsAnew { get; init; }
+    public bool UsesNewElectionPerRound { get; init; }
 
-    public bool GivesUp => _failed >= MostFailures;
+    public bool HasGivenUp => _failed >= MaxFailures;
 
     /// <summary>The error message of the most recent failed round.</summary>
-    public string? Trouble { get; private set; }
+    public string? LastError { get; private set; }
 
     /// <summary>
     /// The result. A quick run uses a PostgreSQL lock as the baseline for this library: that lock waits inside the
     /// server, so its timing is the most stable.
     /// </summary>
-    public Figure Figure => new(_elector.Figure(what), "ms", _milliseconds)
+    public Figure Figure => new(_elector.FigureName(measurement), "ms", _milliseconds)
     {
         Failed = _failed,
-        Peer = _elector.Name == Names.Own && what == Names.Resigned ? Names.Of(Names.Postgres, Names.Lock, what) : null,
+        Peer = _elector.Name == Names.Own && measurement == Names.Resigned ? Names.Of(Names.Postgres, Names.Lock, measurement) : null,
     };
 
     /// <summary>Ensures that one process leads and the other waits.</summary>
-    /// <param name="warmUp">
+    /// <param name="warmUpRounds">
     /// How many times a new follower acquires and releases the leadership first, because code is slow on its first run.
     /// </param>
-    public Task PrepareAsync(int warmUp) => TryAsync(async () =>
+    public Task PrepareAsync(int warmUpRounds) => TryAsync(async () =>
     {
-        if (BeginsAnew)
+        if (UsesNewElectionPerRound)
             await DisposeAsync();
         if (_leader is null)
-            await BeginAsync();
-        var handOvers = _follower is null ? 2 * warmUp : 0;
+            await StartLeaderAsync();
+        var handovers = _follower is null ? 2 * warmUpRounds : 0;
         _follower ??= new ContenderProcess(_elector, _leader!.Node == "a" ? "b" : "a");
-        await _follower.StandAsync();
-        for (var i = 0; i < handOvers; i++)
+        await _follower.CampaignAsync();
+        for (var i = 0; i < handovers; i++)
         {
             await HandOverAsync();
-            await _follower.StandAsync();
+            await _follower.CampaignAsync();
         }
     });
 
@@ -64,7 +64,7 @@ internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
     public Task MeasureAsync() => TryAsync(async () =>
     {
         if (_follower is not null)
-            _milliseconds.Add(await (what == Names.Resigned ? HandOverAsync() : KillAsync()));
+            _milliseconds.Add(await (measurement == Names.Resigned ? HandOverAsync() : KillAsync()));
     });
 
     public async ValueTask DisposeAsync()
@@ -74,38 +74,38 @@ internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
         _leader = _follower = _voter = null;
     }
 
-    private async Task BeginAsync()
+    private async Task StartLeaderAsync()
     {
-        _elector = _elector.Anew();
+        _elector = _elector.WithNewElections();
         _leader = new ContenderProcess(_elector, "a");
         if (_elector.Store == Names.Quorum)
         {
             _voter = new ContenderProcess(_elector with { Kind = "voter" }, "voter");
-            await _voter.StandAsync();
+            await _voter.CampaignAsync();
         }
 
-        await _leader.LeadAsync();
+        await _leader.BecomeLeaderAsync();
     }
 
     private async Task<double> HandOverAsync()
     {
-        var gap = await UntilFollowerLeadsAsync(await _leader!.ResignAsync());
-        await _leader.ResignedAsync();
+        var gap = await MeasureGapAsync(await _leader!.ResignAsync());
+        await _leader.WaitUntilResignedAsync();
         (_leader, _follower) = (_follower, _leader);
         return gap;
     }
 
     private async Task<double> KillAsync()
     {
-        var gap = await UntilFollowerLeadsAsync(_leader!.Kill());
+        var gap = await MeasureGapAsync(_leader!.Kill());
         await _leader.DisposeAsync();
         (_leader, _follower) = (_follower, null);
         return gap;
     }
 
-    private async Task<double> UntilFollowerLeadsAsync(long endedAt)
+    private async Task<double> MeasureGapAsync(long endedAt)
     {
-        var gap = (await _follower!.LeadsAsync() - endedAt) / 1e6;
+        var gap = (await _follower!.WaitUntilLeadingAsync() - endedAt) / 1e6;
         // A negative gap can follow a machine stall of one lease duration. Every later round would then read the
         // previous round's event.
         return gap >= 0 ? gap : throw new InvalidOperationException($"the follower became leader {-gap:0} ms before the round started");
@@ -115,13 +115,13 @@ internal sealed class Pair(Elector elector, string what) : IAsyncDisposable
     {
         try
         {
-            if (!GivesUp)
+            if (!HasGivenUp)
                 await step();
         }
         catch (Exception exception) when (exception is TimeoutException or IOException or InvalidOperationException)
         {
             _failed++;
-            Trouble = exception.Message;
+            LastError = exception.Message;
             await DisposeAsync();
         }
     }

@@ -13,6 +13,6 @@ internal static class Accessibility
     public static async Task<string[]> ViolationsAsync(ElectionPage page)
     {
         await page.Page.EvaluateAsync(Script.Axe);
-        return await page.AskAsync<string[]>(Run);
+        return await page.EvaluateAsync<string[]>(Run);
     }
 }

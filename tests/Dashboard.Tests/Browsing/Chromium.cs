@@ -14,7 +14,7 @@ internal sealed class Chromium : IAsyncDisposable
 
     public static async Task<Chromium> StartAsync()
     {
-        var executable = Programs.Need("chromium", Find);
+        var executable = Programs.Require("chromium", Find);
         var playwright = await Playwright.CreateAsync();
         try
         {

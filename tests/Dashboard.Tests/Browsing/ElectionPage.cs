@@ -8,7 +8,7 @@ namespace AspireElection.Dashboard.Tests.Browsing;
 /// </summary>
 internal sealed class ElectionPage : IAsyncDisposable
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
     private readonly IBrowserContext context;
     private readonly ConcurrentQueue<string> problems = [];
 
@@ -21,8 +21,8 @@ internal sealed class ElectionPage : IAsyncDisposable
         };
         page.Dialog += (_, dialog) =>
         {
-            Questions.Enqueue(dialog.Message);
-            _ = Says ? dialog.AcceptAsync() : dialog.DismissAsync();
+            Confirmations.Enqueue(dialog.Message);
+            _ = AcceptsConfirmations ? dialog.AcceptAsync() : dialog.DismissAsync();
         };
         page.PageError += (_, error) => problems.Enqueue($"script error: {error}");
         page.RequestFailed += (_, request) =>
@@ -43,19 +43,19 @@ internal sealed class ElectionPage : IAsyncDisposable
     public IPage Page { get; }
 
     /// <summary>The messages of the confirmation dialogs that the page has shown.</summary>
-    public ConcurrentQueue<string> Questions { get; } = [];
+    public ConcurrentQueue<string> Confirmations { get; } = [];
 
     /// <summary>Whether confirmation dialogs are accepted.</summary>
-    public bool Says { get; set; } = true;
+    public bool AcceptsConfirmations { get; set; } = true;
 
     /// <param name="chromium">The browser.</param>
     /// <param name="address">The URL of the page.</param>
     /// <param name="width">The viewport width, in pixels.</param>
     /// <param name="scheme">The color scheme.</param>
     /// <param name="script">Whether JavaScript is enabled.</param>
-    /// <param name="extra">A script that runs before the page's script.</param>
+    /// <param name="initScript">A script that runs before the page's script.</param>
     public static async Task<ElectionPage> OpenAsync(
-        Chromium chromium, Uri address, int width, ColorScheme scheme, bool script, string? extra = null)
+        Chromium chromium, Uri address, int width, ColorScheme scheme, bool script, string? initScript = null)
     {
         var context = await chromium.NewContextAsync(new BrowserNewContextOptions
         {
@@ -66,10 +66,10 @@ internal sealed class ElectionPage : IAsyncDisposable
         });
         try
         {
-            context.SetDefaultTimeout((float)s_limit.TotalMilliseconds);
+            context.SetDefaultTimeout((float)s_timeout.TotalMilliseconds);
             await context.AddInitScriptAsync(Script.Recorder);
             await context.AddInitScriptAsync(Script.Reader);
-            if (extra is not null) await context.AddInitScriptAsync(extra);
+            if (initScript is not null) await context.AddInitScriptAsync(initScript);
             var page = new ElectionPage(context, await context.NewPageAsync());
             await page.Page.GotoAsync(address.ToString());
             return page;
@@ -82,41 +82,41 @@ internal sealed class ElectionPage : IAsyncDisposable
     }
 
     /// <summary>Waits for the first recorded state since <paramref name="since"/> that matches the predicate.</summary>
-    public Task<Shown> UntilShownAsync(string what, Func<Shown, bool> wanted, DateTimeOffset since = default) =>
-        Wait.UntilAsync<Shown>(what, s_limit, async () =>
+    public Task<PageState> WaitForRecordedStateAsync(string what, Func<PageState, bool> predicate, DateTimeOffset since = default) =>
+        Wait.UntilAsync<PageState>(what, s_timeout, async () =>
         {
-            var seen = await SeenAsync();
-            return (seen.FirstOrDefault(s => s.When >= since && wanted(s)), $"the page shows: {seen.LastOrDefault()?.Sentence}");
+            var states = await GetStatesAsync();
+            return (states.FirstOrDefault(s => s.When >= since && predicate(s)), $"the page shows: {states.LastOrDefault()?.Sentence}");
         });
 
     /// <summary>Waits until the current state of the page matches the predicate.</summary>
-    public Task<Shown> UntilShowsAsync(string what, Func<Shown, bool> wanted) =>
-        Wait.UntilAsync<Shown>(what, s_limit, async () =>
+    public Task<PageState> WaitForCurrentStateAsync(string what, Func<PageState, bool> predicate) =>
+        Wait.UntilAsync<PageState>(what, s_timeout, async () =>
         {
-            var last = (await SeenAsync()).LastOrDefault();
-            return (last is not null && wanted(last) ? last : null, $"the page shows: {last?.Sentence} {last?.Transition}");
+            var last = (await GetStatesAsync()).LastOrDefault();
+            return (last is not null && predicate(last) ? last : null, $"the page shows: {last?.Sentence} {last?.Transition}");
         });
 
-    public async Task<T> AskAsync<T>(string expression)
+    public async Task<T> EvaluateAsync<T>(string expression)
     {
-        var answer = await Page.EvaluateAsync(expression)
+        var result = await Page.EvaluateAsync(expression)
             ?? throw new InvalidOperationException($"The expression returned no value: {expression}");
-        return answer.Deserialize<T>(JsonSerializerOptions.Web)!;
+        return result.Deserialize<T>(JsonSerializerOptions.Web)!;
     }
 
     /// <summary>Asserts that there were no console errors or warnings, script errors, or failed requests.</summary>
-    public void AssertNothingWentWrong() => Findings.AssertNone("The browser reported errors", problems);
+    public void AssertNoBrowserErrors() => Findings.AssertNone("The browser reported errors", problems);
 
     public async ValueTask DisposeAsync() => await context.CloseAsync();
 
-    private Task<Shown[]> SeenAsync() => AskAsync<Shown[]>("window.states");
+    private Task<PageState[]> GetStatesAsync() => EvaluateAsync<PageState[]>("window.states");
 }
 
 /// <summary>
 /// A state of the page and the browser time at which it appeared. <c>Transition</c> and <c>Drill</c> are the newest
 /// entries of their lists, and <c>Board</c> is the full text. The property names must match recorder.js.
 /// </summary>
-internal sealed record Shown(
+internal sealed record PageState(
     long At, string Leader, long Term, string Condition, string Sentence, string Transition, string Drill, string Board)
 {
     public DateTimeOffset When => DateTimeOffset.FromUnixTimeMilliseconds(At);

@@ -11,7 +11,7 @@ internal static class Screenshot
 {
     private static string? Folder => Environment.GetEnvironmentVariable("WRITE_SCREENSHOTS");
 
-    public static bool IsWanted => Folder is { Length: > 0 };
+    public static bool IsRequested => Folder is { Length: > 0 };
 
     /// <summary>Captures the top left of the page, cropped to its content.</summary>
     public static async Task TakeAsync(IPage page, string name, int height, int? width = null)

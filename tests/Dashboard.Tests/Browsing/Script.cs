@@ -7,7 +7,7 @@ internal static class Script
 
     public static string Reader { get; } = Read("reader.js");
 
-    public static string SilentStream { get; } = Read("fake-event-source.js");
+    public static string FakeEventSource { get; } = Read("fake-event-source.js");
 
     /// <summary>The accessibility rules of axe-core.</summary>
     public static string Axe { get; } = ReadFrom(typeof(Deque.AxeCore.Commons.AxeResult), "Deque.AxeCore.Commons.Resources.axe.min.js");

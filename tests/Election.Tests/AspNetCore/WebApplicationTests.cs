@@ -31,28 +31,28 @@ public sealed class WebApplicationTests : IAsyncLifetime
     public async Task A_leader_only_endpoint_is_served_by_the_leader_and_redirected_by_followers()
     {
         var (one, two) = (await StartAsync("one"), await StartAsync("two"));
-        using (var nobody = await _http.PostAsync(new Uri(one, "orders"), null))
+        using (var noLeaderResponse = await _http.PostAsync(new Uri(one, "orders"), null))
         {
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, nobody.StatusCode);
-            Assert.NotNull(nobody.Headers.RetryAfter);
-            Assert.Equal("election 'shop' currently has no leader\n", await nobody.Content.ReadAsStringAsync());
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, noLeaderResponse.StatusCode);
+            Assert.NotNull(noLeaderResponse.Headers.RetryAfter);
+            Assert.Equal("election 'shop' currently has no leader\n", await noLeaderResponse.Content.ReadAsStringAsync());
         }
 
         await _test.LeadAsync(_apps[0].GetElection("shop"));
-        using (var leads = await _http.PostAsync(new Uri(one, "orders"), null))
-            Assert.Equal("taken by one", await leads.Content.ReadAsStringAsync());
+        using (var leaderResponse = await _http.PostAsync(new Uri(one, "orders"), null))
+            Assert.Equal("taken by one", await leaderResponse.Content.ReadAsStringAsync());
         await Wait.UntilAsync(async () =>
         {
-            using var follows = await _http.PostAsync(new Uri(two, "orders?now=1"), null);
-            return follows.StatusCode == HttpStatusCode.TemporaryRedirect && follows.Headers.Location == new Uri(one, "orders?now=1");
+            using var followerResponse = await _http.PostAsync(new Uri(two, "orders?now=1"), null);
+            return followerResponse.StatusCode == HttpStatusCode.TemporaryRedirect && followerResponse.Headers.Location == new Uri(one, "orders?now=1");
         }, "the follower redirects");
 
         // A path that looks like a host name must not redirect to that host.
-        using var odd = await _http.GetAsync(new Uri($"{two.AbsoluteUri}/evil.example/orders"));
-        Assert.Equal(HttpStatusCode.TemporaryRedirect, odd.StatusCode);
-        Assert.StartsWith(one.AbsoluteUri, odd.Headers.Location!.OriginalString, StringComparison.Ordinal);
-        using var still = await _http.PostAsync(new Uri(two, "stays"), null);
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, still.StatusCode);
+        using var hostLikePathResponse = await _http.GetAsync(new Uri($"{two.AbsoluteUri}/evil.example/orders"));
+        Assert.Equal(HttpStatusCode.TemporaryRedirect, hostLikePathResponse.StatusCode);
+        Assert.StartsWith(one.AbsoluteUri, hostLikePathResponse.Headers.Location!.OriginalString, StringComparison.Ordinal);
+        using var noRedirectResponse = await _http.PostAsync(new Uri(two, "stays"), null);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, noRedirectResponse.StatusCode);
     }
 
     [Fact]
@@ -61,25 +61,25 @@ public sealed class WebApplicationTests : IAsyncLifetime
         var one = await StartAsync("one");
         var node = _apps[0].GetElection("shop");
         await _test.LeadAsync(node);
-        using (var bare = await _http.GetAsync(new Uri(one, "election?range=1m")))
-            Assert.Equal("election/?range=1m", bare.Headers.Location!.OriginalString);
+        using (var noSlashResponse = await _http.GetAsync(new Uri(one, "election?range=1m")))
+            Assert.Equal("election/?range=1m", noSlashResponse.Headers.Location!.OriginalString);
         await Wait.UntilAsync(
-            async () => await _http.GetStringAsync(new Uri(one, "election/")) is var shown
-                && shown.Contains("All is well: one has led shop since", StringComparison.Ordinal) && shown.Contains("one became the first leader", StringComparison.Ordinal),
+            async () => await _http.GetStringAsync(new Uri(one, "election/")) is var html
+                && html.Contains("Healthy: one has led shop since", StringComparison.Ordinal) && html.Contains("one became the first leader", StringComparison.Ordinal),
             "the page shows the leader");
         foreach (var part in new[] { "page.css", "page.js", "fine.svg", "incident.md" })
             Assert.NotEmpty(await _http.GetStringAsync(new Uri(one, $"election/{part}")));
         Assert.DoesNotContain("<form method", await _http.GetStringAsync(new Uri(one, "election/")), StringComparison.Ordinal);
-        using (var guess = await SendAsync(new string('0', 64)))
-            Assert.Equal(HttpStatusCode.Forbidden, guess.StatusCode);
+        using (var wrongKeyResponse = await SendAsync(new string('0', 64)))
+            Assert.Equal(HttpStatusCode.Forbidden, wrongKeyResponse.StatusCode);
 
-        var held = node.Leadership!;
+        var leadership = node.Leadership!;
         _http.DefaultRequestHeaders.Add("Admin", "yes");
         var page = await _http.GetStringAsync(new Uri(one, "election/"));
-        Assert.DoesNotContain("Kill the process", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("Kill process", page, StringComparison.Ordinal);
         using var resigned = await SendAsync(Regex.Match(page, "name=\"key\" value=\"([0-9a-f]+)\"").Groups[1].Value);
         Assert.Equal(HttpStatusCode.SeeOther, resigned.StatusCode);
-        await Wait.UntilAsync(() => held.EndedBecause == LossReason.Resigned, "the leader has resigned");
+        await Wait.UntilAsync(() => leadership.EndedBecause == LossReason.Resigned, "the leader has resigned");
 
         async Task<HttpResponseMessage> SendAsync(string key)
         {
@@ -126,7 +126,7 @@ public sealed class WebApplicationTests : IAsyncLifetime
         var builder = WebApplication.CreateBuilder();
         builder.Configuration[AppHostEndpoints.TokenVariable] = adminToken;
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.AddElection("shop", o => (o.NodeId, o.Rehearses) = (node, false)).UseStore(_test);
+        builder.AddElection("shop", o => (o.NodeId, o.WarmUp) = (node, false)).UseStore(_test);
         builder.Services.AddAuthorizationBuilder().AddPolicy("admins", p => p.RequireClaim("admin"));
         var app = builder.Build();
         app.Use((http, next) =>

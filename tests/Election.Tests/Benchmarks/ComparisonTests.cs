@@ -8,19 +8,19 @@ public sealed class ComparisonTests
     [Fact]
     public void A_ratio_more_than_50_percent_above_the_committed_one_is_a_regression()
     {
-        Assert.True(Compared(committed: 1.2, 1.81).IsWorse);
-        Assert.False(Compared(committed: 1.2, 1.79).IsWorse);
-        Assert.False(Compared(committed: 1.2, 0.4).IsWorse);
+        Assert.True(Compare(committed: 1.2, 1.81).IsWorse);
+        Assert.False(Compare(committed: 1.2, 1.79).IsWorse);
+        Assert.False(Compare(committed: 1.2, 0.4).IsWorse);
     }
 
     [Fact]
     public void The_best_of_several_measurements_is_compared()
     {
-        Assert.False(Compared(committed: 1.2, 9, 1.3, 4).IsWorse);
-        Assert.True(Compared(committed: 1.2, 9, 4).IsWorse);
+        Assert.False(Compare(committed: 1.2, 9, 1.3, 4).IsWorse);
+        Assert.True(Compare(committed: 1.2, 9, 4).IsWorse);
     }
 
-    private static Comparison Compared(double committed, params double[] measured) =>
+    private static Comparison Compare(double committed, params double[] measured) =>
         Assert.Single(Comparison.Of(Ratio(committed), [.. measured.Select(Ratio)]));
 
     private static Dictionary<string, double> Ratio(double ratio) => new() { [Figure] = ratio };

@@ -8,8 +8,8 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Blocking_on_any_store_call_from_a_UI_thread_does_not_deadlock()
     {
-        var store = await StoreAsync();
-        var self = Self("node-1", "x");
+        var store = await OpenStoreAsync();
+        var self = CreateMember("node-1", "x");
 
         await RunAsync(() =>
         {

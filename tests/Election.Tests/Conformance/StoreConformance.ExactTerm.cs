@@ -6,8 +6,8 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Renewing_a_released_term_returns_Lost()
     {
-        var store = await StoreAsync();
-        var grant = await Acquire(store, Stand("node-1"));
+        var store = await OpenStoreAsync();
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
         await Release(store, grant.Term);
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant.Term));
     }
@@ -15,18 +15,18 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Renewing_a_term_that_was_never_granted_returns_Lost_and_releasing_it_has_no_effect()
     {
-        var store = await StoreAsync();
-        var never = new Term(Election, new CandidateId("node-1", "never"), 7);
-        Assert.Equal(RenewAnswer.Lost, await Renew(store, never));
-        await Release(store, never);
-        await Acquire(store, Stand("node-1"));
+        var store = await OpenStoreAsync();
+        var neverGranted = new Term(Election, new CandidateId("node-1", "never"), 7);
+        Assert.Equal(RenewAnswer.Lost, await Renew(store, neverGranted));
+        await Release(store, neverGranted);
+        await Acquire(store, CreateCandidacy("node-1"));
     }
 
     [Fact]
     public async Task An_older_term_cannot_renew_or_release_a_newer_term_of_the_same_candidate()
     {
-        var store = await StoreAsync();
-        var candidacy = Stand("node-1");
+        var store = await OpenStoreAsync();
+        var candidacy = CreateCandidacy("node-1");
         var older = await Acquire(store, candidacy);
         await Release(store, older.Term);
         var newer = await Acquire(store, candidacy);
@@ -42,8 +42,8 @@ public abstract partial class StoreConformance<TStore>
     [InlineData("node-1", "MINE")]
     public async Task Another_candidate_cannot_renew_or_release_the_lease_with_the_holders_token(string node, string incarnation)
     {
-        var (one, two) = await TwoStoresAsync();
-        var held = await Acquire(one, Stand("node-1", incarnation: "mine"));
+        var (one, two) = await OpenTwoStoresAsync();
+        var held = await Acquire(one, CreateCandidacy("node-1", incarnation: "mine"));
         var foreign = held.Term with { Candidate = new CandidateId(node, incarnation) };
         foreach (var store in (IElectionStore[])[one, two])
         {
@@ -58,8 +58,8 @@ public abstract partial class StoreConformance<TStore>
     [InlineData(1)]
     public async Task The_holder_cannot_renew_or_release_the_lease_with_a_different_token(int difference)
     {
-        var store = await StoreAsync();
-        var held = await Acquire(store, Stand("node-1"));
+        var store = await OpenStoreAsync();
+        var held = await Acquire(store, CreateCandidacy("node-1"));
         var other = held.Term with { Token = held.Term.Token + difference };
         Assert.Equal(RenewAnswer.Lost, await Renew(store, other));
         await Release(store, other);
@@ -69,10 +69,10 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Releasing_a_term_twice_does_not_release_the_successors_lease()
     {
-        var (one, two) = await TwoStoresAsync();
-        var first = await Acquire(one, Stand("node-1"));
+        var (one, two) = await OpenTwoStoresAsync();
+        var first = await Acquire(one, CreateCandidacy("node-1"));
         await Release(one, first.Term);
-        var second = await Acquire(two, Stand("node-2"));
+        var second = await Acquire(two, CreateCandidacy("node-2"));
         await Release(one, first.Term);
         Assert.Equal(RenewAnswer.Renewed, await Renew(two, second.Term));
     }
@@ -81,10 +81,10 @@ public abstract partial class StoreConformance<TStore>
     public async Task An_incarnation_that_missed_its_grant_reacquires_the_lease_with_a_higher_token()
     {
         SkipUnless(ReclaimsOrphans, "an orphaned lease ends with its session or expires");
-        var (one, two) = await TwoStoresAsync();
-        var candidacy = Stand("node-1");
+        var (one, two) = await OpenTwoStoresAsync();
+        var candidacy = CreateCandidacy("node-1");
         var orphan = await Acquire(one, candidacy);
-        var reclaimed = await Campaign(two, candidacy).WaitAsync(Bound);
+        var reclaimed = await Campaign(two, candidacy).WaitAsync(WaitTimeout);
         Assert.True(reclaimed.Term.Token > orphan.Term.Token);
         Assert.Equal(RenewAnswer.Lost, await Renew(one, orphan.Term));
         await Release(one, orphan.Term);

@@ -5,15 +5,15 @@ public abstract partial class StoreConformance<TStore>
 {
     [Fact]
     public async Task The_store_kind_is_a_single_lowercase_word() =>
-        Assert.Matches("^[a-z]+$", (await StoreAsync()).Kind);
+        Assert.Matches("^[a-z]+$", (await OpenStoreAsync()).Kind);
 
     [Fact]
     public async Task A_free_lease_is_granted_immediately_and_anchored_during_the_acquire_call()
     {
-        var store = await StoreAsync();
-        var candidacy = Stand("node-1");
+        var store = await OpenStoreAsync();
+        var candidacy = CreateCandidacy("node-1");
         var before = Clock.GetTimestamp();
-        var grant = await Campaign(store, candidacy).WaitAsync(Bound);
+        var grant = await Campaign(store, candidacy).WaitAsync(WaitTimeout);
         Assert.InRange(grant.AnchoredAt, before, Clock.GetTimestamp());
         Assert.Equal(new Term(Election, candidacy.Id, grant.Term.Token), grant.Term);
         Assert.InRange(grant.Term.Token, 1, FencingToken.Max);
@@ -22,37 +22,37 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task A_waiter_is_not_granted_the_lease_until_the_leaders_last_renewal_expires()
     {
-        var (one, two) = await TwoStoresAsync();
-        await RunUnlessStalledAsync(election => RenewsForAWhile(one, two, Lease * 2, election), "a renewal was delayed by a whole lease duration");
+        var (one, two) = await OpenTwoStoresAsync();
+        await RunUnlessStalledAsync(election => TryRenewThenExpireAsync(one, two, ShortLease * 2, election), "a renewal was delayed by a whole lease duration");
     }
 
     /// <returns>False if the test process stalled for a whole lease duration, so the leader missed a renewal.</returns>
-    private async Task<bool> RenewsForAWhile(IElectionStore one, IElectionStore two, TimeSpan lease, string election)
+    private async Task<bool> TryRenewThenExpireAsync(IElectionStore one, IElectionStore two, TimeSpan leaseDuration, string election)
     {
-        var leader = await Acquire(one, Stand("node-1", lease: lease, election: election));
-        var waiting = Campaign(two, Stand("node-2", priority: 9, lease: lease, election: election));
-        var sent = leader.AnchoredAt;
-        using var cadence = new PeriodicTimer(lease / 8, Clock);
-        while (Clock.GetTimestamp() < leader.AnchoredAt + Ticks(lease * 1.5))
+        var leader = await Acquire(one, CreateCandidacy("node-1", leaseDuration: leaseDuration, election: election));
+        var waiting = Campaign(two, CreateCandidacy("node-2", priority: 9, leaseDuration: leaseDuration, election: election));
+        var sentAt = leader.AnchoredAt;
+        using var timer = new PeriodicTimer(leaseDuration / 8, Clock);
+        while (Clock.GetTimestamp() < leader.AnchoredAt + Ticks(leaseDuration * 1.5))
         {
-            await cadence.WaitForNextTickAsync();
-            var before = sent;
-            sent = Clock.GetTimestamp();
-            var answer = await Renew(one, leader.Term, lease);
-            var both = answer == RenewAnswer.Renewed && waiting.IsCompleted;
-            if (Clock.GetTimestamp() >= before + Ticks(lease - Precision))
+            await timer.WaitForNextTickAsync();
+            var previousSentAt = sentAt;
+            sentAt = Clock.GetTimestamp();
+            var result = await Renew(one, leader.Term, leaseDuration);
+            var hasTwoLeaders = result == RenewAnswer.Renewed && waiting.IsCompleted;
+            if (Clock.GetTimestamp() >= previousSentAt + Ticks(leaseDuration - ClockTolerance))
             {
                 // The lease may have expired, but the last renewal before the stall must still have been honored.
-                NotBefore(before + Ticks(lease), (await waiting.WaitAsync(Bound + lease)).AnchoredAt);
+                AssertNotBefore(previousSentAt + Ticks(leaseDuration), (await waiting.WaitAsync(WaitTimeout + leaseDuration)).AnchoredAt);
                 return false;
             }
 
-            Assert.Equal(RenewAnswer.Renewed, answer);
-            Assert.False(both, "Two candidates hold the lease.");
+            Assert.Equal(RenewAnswer.Renewed, result);
+            Assert.False(hasTwoLeaders, "Two candidates hold the lease.");
         }
 
-        var next = await waiting.WaitAsync(Bound + lease);
-        NotBefore(sent + Ticks(lease), next.AnchoredAt);
+        var next = await waiting.WaitAsync(WaitTimeout + leaseDuration);
+        AssertNotBefore(sentAt + Ticks(leaseDuration), next.AnchoredAt);
         Assert.True(next.Term.Token > leader.Term.Token);
         return true;
     }
@@ -60,35 +60,35 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task A_leader_that_stops_renewing_keeps_the_lease_until_it_expires_and_then_loses_it()
     {
-        var (one, two) = await TwoStoresAsync();
-        var silent = await Acquire(one, Stand("node-1", lease: Lease));
-        var next = await Acquire(two, Stand("node-2", lease: Lease));
-        NotBefore(silent.AnchoredAt + Ticks(Lease), next.AnchoredAt);
-        Assert.Equal(RenewAnswer.Lost, await Renew(one, silent.Term, Lease));
+        var (one, two) = await OpenTwoStoresAsync();
+        var unresponsive = await Acquire(one, CreateCandidacy("node-1", leaseDuration: ShortLease));
+        var next = await Acquire(two, CreateCandidacy("node-2", leaseDuration: ShortLease));
+        AssertNotBefore(unresponsive.AnchoredAt + Ticks(ShortLease), next.AnchoredAt);
+        Assert.Equal(RenewAnswer.Lost, await Renew(one, unresponsive.Term, ShortLease));
     }
 
     [Fact]
     public async Task An_expired_term_cannot_renew_or_release_the_successors_lease()
     {
-        var (one, two) = await TwoStoresAsync();
-        var silent = await Acquire(one, Stand("node-1", lease: Lease));
-        var next = await Acquire(two, Stand("node-2"));
-        Assert.Equal(RenewAnswer.Lost, await Renew(one, silent.Term));
-        await Release(one, silent.Term);
+        var (one, two) = await OpenTwoStoresAsync();
+        var unresponsive = await Acquire(one, CreateCandidacy("node-1", leaseDuration: ShortLease));
+        var next = await Acquire(two, CreateCandidacy("node-2"));
+        Assert.Equal(RenewAnswer.Lost, await Renew(one, unresponsive.Term));
+        await Release(one, unresponsive.Term);
         Assert.Equal(RenewAnswer.Renewed, await Renew(two, next.Term));
     }
 
     [Fact]
     public async Task Two_incarnations_of_one_node_never_hold_the_lease_at_the_same_time()
     {
-        var (one, two) = await TwoStoresAsync();
-        var first = await Acquire(one, Stand("node-1"));
-        var second = Campaign(two, Stand("node-1", priority: 9));
+        var (one, two) = await OpenTwoStoresAsync();
+        var first = await Acquire(one, CreateCandidacy("node-1"));
+        var second = Campaign(two, CreateCandidacy("node-1", priority: 9));
         await UntilWaiting(1);
         Assert.Equal(RenewAnswer.Renewed, await Renew(one, first.Term));
         Assert.False(second.IsCompleted, "Two incarnations hold the lease.");
         await Release(one, first.Term);
-        var next = await second.WaitAsync(Bound);
+        var next = await second.WaitAsync(WaitTimeout);
         Assert.Equal(RenewAnswer.Lost, await Renew(one, first.Term));
         Assert.Equal(RenewAnswer.Renewed, await Renew(two, next.Term));
     }
@@ -96,23 +96,23 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Exactly_one_of_twenty_racing_candidates_acquires_the_lease()
     {
-        IElectionStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync(), await StoreAsync()];
+        IElectionStore[] stores = [await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync()];
         var start = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var racing = stores.SelectMany((store, s) => Enumerable.Range(0, 5).Select(async n =>
         {
             await start.Task;
-            return await Campaign(store, Stand($"node-{s}-{n}"));
+            return await Campaign(store, CreateCandidacy($"node-{s}-{n}"));
         })).ToList();
         start.SetResult();
         await UntilWaiting(19);
-        var granted = await Task.WhenAny(racing).WaitAsync(Bound);
+        var granted = await Task.WhenAny(racing).WaitAsync(WaitTimeout);
         Assert.All(racing, r => Assert.Equal(r == granted, r.IsCompleted));
     }
 
     [Fact]
     public async Task Terms_never_overlap_and_tokens_increase_when_candidates_repeatedly_compete()
     {
-        IElectionStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
+        IElectionStore[] stores = [await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync()];
         var holders = 0;
         var last = 0L;
         await Task.WhenAll(Enumerable.Range(0, 6).Select(async n =>
@@ -120,13 +120,13 @@ public abstract partial class StoreConformance<TStore>
             var store = stores[n % stores.Length];
             for (var cycle = 0; cycle < 10; cycle++)
             {
-                var grant = await Campaign(store, Stand($"node-{n}", priority: cycle % 3));
+                var grant = await Campaign(store, CreateCandidacy($"node-{n}", priority: cycle % 3));
                 Assert.Equal(1, Interlocked.Increment(ref holders));
                 Assert.True(grant.Term.Token > Interlocked.Exchange(ref last, grant.Term.Token), "The fencing token did not increase.");
                 Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant.Term));
                 Interlocked.Decrement(ref holders);
                 await Release(store, grant.Term);
             }
-        })).WaitAsync(Bound * 2);
+        })).WaitAsync(WaitTimeout * 2);
     }
 }

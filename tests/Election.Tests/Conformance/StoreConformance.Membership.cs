@@ -9,22 +9,22 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task All_clients_list_members_ordered_by_priority_then_node_id_then_incarnation()
     {
-        var (one, two) = await TwoStoresAsync();
-        await Heartbeat(one, Self("node-b", "x"));
-        await Heartbeat(two, Self("node-a", "z", priority: 1));
-        await Heartbeat(two, Self("node-b", "w"));
-        await Heartbeat(one, Self("node-B", "y"));
-        var answered = await Heartbeat(one, Self("node-c", "v", priority: 7));
+        var (one, two) = await OpenTwoStoresAsync();
+        await Heartbeat(one, CreateMember("node-b", "x"));
+        await Heartbeat(two, CreateMember("node-a", "z", priority: 1));
+        await Heartbeat(two, CreateMember("node-b", "w"));
+        await Heartbeat(one, CreateMember("node-B", "y"));
+        var returned = await Heartbeat(one, CreateMember("node-c", "v", priority: 7));
         string[] expected = ["node-c#v", "node-a#z", "node-B#y", "node-b#w", "node-b#x"];
-        Assert.Equal(expected, answered.Select(m => m.Id.ToString()));
+        Assert.Equal(expected, returned.Select(m => m.Id.ToString()));
         Assert.Equal(expected, (await List(two)).Select(m => m.Id.ToString()));
     }
 
     [Fact]
     public async Task A_heartbeat_updates_the_member_and_takes_its_timestamps_from_the_store_clock()
     {
-        var (one, two) = await TwoStoresAsync();
-        var self = Self("node-1", "x") with { Joined = DateTimeOffset.MaxValue, LastHeartbeat = DateTimeOffset.MaxValue };
+        var (one, two) = await OpenTwoStoresAsync();
+        var self = CreateMember("node-1", "x") with { Joined = DateTimeOffset.MaxValue, LastHeartbeat = DateTimeOffset.MaxValue };
         var joined = Assert.Single(await Heartbeat(one, self));
         Assert.InRange(joined.Joined, DateTimeOffset.UtcNow.AddMinutes(-1), DateTimeOffset.UtcNow.AddMinutes(1));
         Assert.InRange(joined.LastHeartbeat, joined.Joined, joined.Joined.AddMinutes(1));
@@ -39,50 +39,50 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Leaving_removes_only_that_incarnation_from_the_member_list()
     {
-        var (one, two) = await TwoStoresAsync();
-        await Heartbeat(one, Self("node-1", "old"));
-        await Heartbeat(two, Self("node-1", "new"));
-        await one.LeaveAsync(Election, new CandidateId("node-1", "old"), default).AsTask().WaitAsync(Bound);
+        var (one, two) = await OpenTwoStoresAsync();
+        await Heartbeat(one, CreateMember("node-1", "old"));
+        await Heartbeat(two, CreateMember("node-1", "new"));
+        await one.LeaveAsync(Election, new CandidateId("node-1", "old"), default).AsTask().WaitAsync(WaitTimeout);
         Assert.Equal("new", Assert.Single(await List(one)).Id.Incarnation);
-        await one.LeaveAsync(Election, new CandidateId("node-1", "never"), default).AsTask().WaitAsync(Bound);
+        await one.LeaveAsync(Election, new CandidateId("node-1", "never"), default).AsTask().WaitAsync(WaitTimeout);
         Assert.Single(await List(two));
     }
 
     [Fact]
     public async Task Removing_stale_members_removes_only_those_whose_heartbeat_timed_out()
     {
-        var (one, two) = await TwoStoresAsync();
-        await Heartbeat(one, Self("node-1", "stale"));
+        var (one, two) = await OpenTwoStoresAsync();
+        await Heartbeat(one, CreateMember("node-1", "stale"));
         Assert.Equal(0, await RemoveStale(two, TimeSpan.FromMinutes(1)));
         var removed = 0;
         await Until(async () =>
         {
-            await Heartbeat(two, Self("node-2", "alive"));
+            await Heartbeat(two, CreateMember("node-2", "alive"));
             return (removed += await RemoveStale(two, NodeTimeout)) > 0;
         }, "the stale member is removed");
         Assert.Equal(1, removed);
         Assert.Equal("alive", Assert.Single(await List(one)).Id.Incarnation);
-        await Heartbeat(one, Self("node-1", "stale"));
+        await Heartbeat(one, CreateMember("node-1", "stale"));
         Assert.Equal(2, (await List(two)).Count);
     }
 
     [Fact]
     public async Task Each_election_has_a_separate_member_list()
     {
-        var store = await StoreAsync();
-        await Heartbeat(store, Self("node-1", "x"));
-        Assert.Empty(await store.ListAsync(Election + "-2", default).AsTask().WaitAsync(Bound));
+        var store = await OpenStoreAsync();
+        await Heartbeat(store, CreateMember("node-1", "x"));
+        Assert.Empty(await store.ListAsync(Election + "-2", default).AsTask().WaitAsync(WaitTimeout));
     }
 
-    private Member Self(string node, string incarnation, int priority = 0) => new(
+    private Member CreateMember(string node, string incarnation, int priority = 0) => new(
         Election, new CandidateId(node, incarnation), Role.Follower, priority, $"http://127.0.0.1/{node}", 3);
 
     private static Task<IReadOnlyList<Member>> Heartbeat(IElectionStore store, Member self) =>
-        store.HeartbeatAsync(self, default).AsTask().WaitAsync(Bound);
+        store.HeartbeatAsync(self, default).AsTask().WaitAsync(WaitTimeout);
 
     private Task<IReadOnlyList<Member>> List(IElectionStore store) =>
-        store.ListAsync(Election, default).AsTask().WaitAsync(Bound);
+        store.ListAsync(Election, default).AsTask().WaitAsync(WaitTimeout);
 
     private Task<int> RemoveStale(IElectionStore store, TimeSpan nodeTimeout) =>
-        store.RemoveStaleAsync(Election, nodeTimeout, default).AsTask().WaitAsync(Bound);
+        store.RemoveStaleAsync(Election, nodeTimeout, default).AsTask().WaitAsync(WaitTimeout);
 }

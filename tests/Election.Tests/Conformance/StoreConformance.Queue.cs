@@ -9,24 +9,24 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task A_waiters_grant_is_anchored_after_the_previous_leaders_release()
     {
-        var (one, two) = await TwoStoresAsync();
-        var leader = await Acquire(one, Stand("node-1"));
-        var waiting = Campaign(two, Stand("node-2"));
+        var (one, two) = await OpenTwoStoresAsync();
+        var leader = await Acquire(one, CreateCandidacy("node-1"));
+        var waiting = Campaign(two, CreateCandidacy("node-2"));
         await UntilWaiting(1);
         var released = Clock.GetTimestamp();
         await Release(one, leader.Term);
-        var grant = await waiting.WaitAsync(Bound);
+        var grant = await waiting.WaitAsync(WaitTimeout);
         Assert.InRange(grant.AnchoredAt, released, Clock.GetTimestamp());
         // The quorum store reports a release only to observers, which it notifies a full voting round before the grant.
         // In other stores the grant can arrive first, so the grant has to carry this information.
-        Assert.Equal(two.Kind == "quorum" ? null : true, grant.GivenBack);
+        Assert.Equal(two.Kind == "quorum" ? null : true, grant.PreviousTermReleased);
     }
 
     [Fact]
     public async Task Each_release_grants_the_lease_only_to_the_waiter_with_the_highest_priority()
     {
         SkipUnless(OrdersByPriority, "its queue is first in, first out");
-        await HandsDown([("node-a", 1), ("node-b", 5), ("node-c", 3), ("node-d", 4), ("node-e", 2)],
+        await AssertHandoverOrderAsync([("node-a", 1), ("node-b", 5), ("node-c", 3), ("node-d", 4), ("node-e", 2)],
             ["node-b", "node-d", "node-c", "node-e", "node-a"]);
     }
 
@@ -34,86 +34,86 @@ public abstract partial class StoreConformance<TStore>
     public async Task Waiters_with_equal_priority_acquire_the_lease_in_node_id_or_arrival_order()
     {
         string[] arrival = ["node-c", "node-B", "node-a", "node-b"];
-        await HandsDown([.. arrival.Select(n => (n, 0))],
-            OrdersEqualsByNodeId ? ["node-B", "node-a", "node-b", "node-c"] : arrival);
+        await AssertHandoverOrderAsync([.. arrival.Select(n => (n, 0))],
+            BreaksTiesByNodeId ? ["node-B", "node-a", "node-b", "node-c"] : arrival);
     }
 
     [Fact]
     public async Task A_canceled_waiter_leaves_the_queue_and_does_not_block_the_next_waiter()
     {
-        var (one, two) = await TwoStoresAsync();
-        var leader = await Acquire(one, Stand("node-1"));
-        using var cancelling = new CancellationTokenSource();
-        var leaving = two.AcquireAsync(Stand("node-2", priority: 9), cancelling.Token).AsTask();
-        var staying = Campaign(two, Stand("node-3"));
+        var (one, two) = await OpenTwoStoresAsync();
+        var leader = await Acquire(one, CreateCandidacy("node-1"));
+        using var cancellation = new CancellationTokenSource();
+        var leaving = two.AcquireAsync(CreateCandidacy("node-2", priority: 9), cancellation.Token).AsTask();
+        var staying = Campaign(two, CreateCandidacy("node-3"));
         await UntilWaiting(2);
-        await cancelling.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving.WaitAsync(Bound));
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving.WaitAsync(WaitTimeout));
         await UntilWaiting(1);
         await Release(one, leader.Term);
-        Assert.Equal("node-3", (await staying.WaitAsync(Bound)).Term.Candidate.NodeId);
+        Assert.Equal("node-3", (await staying.WaitAsync(WaitTimeout)).Term.Candidate.NodeId);
     }
 
     [Fact]
     public async Task A_waiter_canceled_at_the_moment_of_its_grant_does_not_block_the_next_waiter()
     {
-        var (one, two) = await TwoStoresAsync();
-        var three = await StoreAsync();
+        var (one, two) = await OpenTwoStoresAsync();
+        var three = await OpenStoreAsync();
         for (var round = 0; round < 15; round++)
         {
-            var leader = await Acquire(one, Stand("node-1"));
-            using var cancelling = new CancellationTokenSource();
-            var leaving = two.AcquireAsync(Stand("node-2", priority: 9), cancelling.Token).AsTask();
-            var staying = Campaign(three, Stand("node-3"));
+            var leader = await Acquire(one, CreateCandidacy("node-1"));
+            using var cancellation = new CancellationTokenSource();
+            var leaving = two.AcquireAsync(CreateCandidacy("node-2", priority: 9), cancellation.Token).AsTask();
+            var staying = Campaign(three, CreateCandidacy("node-3"));
             await UntilWaiting(2);
             var releasing = Release(one, leader.Term);
             if (round % 3 == 0)
                 await releasing;
             if (round % 3 == 1)
                 await Task.Yield();
-            await cancelling.CancelAsync();
+            await cancellation.CancelAsync();
             await releasing;
             try
             {
-                await Release(two, (await leaving.WaitAsync(Bound)).Term);
+                await Release(two, (await leaving.WaitAsync(WaitTimeout)).Term);
             }
             catch (OperationCanceledException)
             {
                 // The cancellation won the race. The canceled waiter must not leave a lease or a queue entry behind.
             }
 
-            await Release(three, (await staying.WaitAsync(Bound)).Term);
+            await Release(three, (await staying.WaitAsync(WaitTimeout)).Term);
         }
     }
 
     [Fact]
     public async Task An_acquire_with_an_already_canceled_token_throws_and_leaves_the_lease_free()
     {
-        var store = await StoreAsync();
-        using var cancelled = new CancellationTokenSource();
-        await cancelled.CancelAsync();
+        var store = await OpenStoreAsync();
+        using var canceled = new CancellationTokenSource();
+        await canceled.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => store.AcquireAsync(Stand("node-1"), cancelled.Token).AsTask().WaitAsync(Bound));
-        await Campaign(store, Stand("node-2")).WaitAsync(Bound);
+            () => store.AcquireAsync(CreateCandidacy("node-1"), canceled.Token).AsTask().WaitAsync(WaitTimeout));
+        await Campaign(store, CreateCandidacy("node-2")).WaitAsync(WaitTimeout);
     }
 
     /// <summary>
     /// Asserts the order in which waiters acquire the lease. A reservation is short, so a successor that is stalled by
     /// the machine loses it to the next waiter. That is not a store defect, and the run is inconclusive.
     /// </summary>
-    private Task HandsDown((string Node, int Priority)[] arrivals, string[] expected) => RunUnlessStalledAsync(
-        election => HandsDownUndisturbed(arrivals, expected, election), "a successor did not acquire the lease before its reservation expired");
+    private Task AssertHandoverOrderAsync((string Node, int Priority)[] arrivals, string[] expected) => RunUnlessStalledAsync(
+        election => TryAssertHandoverOrderAsync(arrivals, expected, election), "a successor did not acquire the lease before its reservation expired");
 
     /// <returns>False if the order was wrong because a handover took longer than the reservation lasts.</returns>
-    private async Task<bool> HandsDownUndisturbed((string Node, int Priority)[] arrivals, string[] expected, string election)
+    private async Task<bool> TryAssertHandoverOrderAsync((string Node, int Priority)[] arrivals, string[] expected, string election)
     {
-        var (one, two) = await TwoStoresAsync();
-        var holder = await Acquire(one, Stand("node-0", election: election));
+        var (one, two) = await OpenTwoStoresAsync();
+        var holder = await Acquire(one, CreateCandidacy("node-0", election: election));
         var campaigns = new Dictionary<string, (IElectionStore Store, Task<Grant> Granted)>();
         foreach (var (node, priority) in arrivals)
         {
             var store = campaigns.Count % 2 == 0 ? one : two;
-            campaigns[node] = (store, Campaign(store, Stand(node, priority: priority, election: election)));
+            campaigns[node] = (store, Campaign(store, CreateCandidacy(node, priority: priority, election: election)));
             await UntilWaiting(campaigns.Count, election);
         }
 
@@ -122,8 +122,8 @@ public abstract partial class StoreConformance<TStore>
         {
             var released = Clock.GetTimestamp();
             await Release(releasing, term);
-            var granted = await await Task.WhenAny(campaigns.Values.Select(c => c.Granted)).WaitAsync(Bound);
-            if (granted.Term.Candidate.NodeId != node && Clock.GetElapsedTime(released) > Turn)
+            var granted = await await Task.WhenAny(campaigns.Values.Select(c => c.Granted)).WaitAsync(WaitTimeout);
+            if (granted.Term.Candidate.NodeId != node && Clock.GetElapsedTime(released) > ReservationDuration)
                 return false;
             Assert.Equal(node, granted.Term.Candidate.NodeId);
             (releasing, term) = (campaigns[node].Store, granted.Term);

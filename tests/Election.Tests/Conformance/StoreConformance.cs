@@ -9,7 +9,7 @@ namespace AspireElection.Conformance;
 /// <typeparam name="TStore">
 /// The store under test. A convention test fails for any store that has no subclass.
 /// </typeparam>
-public abstract partial class StoreConformance<TStore> : StoreFacts
+public abstract partial class StoreConformance<TStore> : StoreTestBase
     where TStore : IElectionStore
 {
     /// <summary>Creates a new client of the same backing store. Each client simulates a separate process.</summary>
@@ -31,10 +31,10 @@ public abstract partial class StoreConformance<TStore> : StoreFacts
     /// <summary>
     /// Whether a renewal can use a longer lease duration than the original grant. The library never requests this.
     /// </summary>
-    protected virtual bool RenewsForLonger => true;
+    protected virtual bool SupportsLongerRenewal => true;
 
     /// <summary>Whether waiters with equal priority are ordered by ascending node id rather than by arrival.</summary>
-    protected virtual bool OrdersEqualsByNodeId => true;
+    protected virtual bool BreaksTiesByNodeId => true;
 
     /// <summary>
     /// Whether an incarnation that missed the response to its acquire request can reacquire the lease with a new token.
@@ -46,27 +46,27 @@ public abstract partial class StoreConformance<TStore> : StoreFacts
     /// older than the last writer, so the default returns it unchanged. If a ledger accepts writes only from the
     /// current leader, override this to acquire a real term for each made-up term, in the same order.
     /// </summary>
-    protected virtual ValueTask<Term> GrantedAsync(IElectionStore store, Term invented) => ValueTask.FromResult(invented);
+    protected virtual ValueTask<Term> GetWritableTermAsync(IElectionStore store, Term syntheticTerm) => ValueTask.FromResult(syntheticTerm);
 
     /// <summary>The lease duration for tests that wait for a lease to expire.</summary>
-    protected virtual TimeSpan Lease => TimeSpan.FromSeconds(1);
+    protected virtual TimeSpan ShortLease => TimeSpan.FromSeconds(1);
 
     /// <summary>How long a released lease is reserved for the next candidate.</summary>
-    protected virtual TimeSpan Turn => TimeSpan.FromMilliseconds(200);
+    protected virtual TimeSpan ReservationDuration => TimeSpan.FromMilliseconds(200);
 
     /// <summary>How much earlier than its nominal expiry a lease may expire on the store's clock.</summary>
-    protected virtual TimeSpan Precision => TimeSpan.FromMilliseconds(2);
+    protected virtual TimeSpan ClockTolerance => TimeSpan.FromMilliseconds(2);
 
     /// <summary>Creates a store client that is disposed at the end of the test.</summary>
-    protected async Task<IElectionStore> StoreAsync() => Keep(await CreateStoreAsync().WaitAsync(Bound));
+    protected async Task<IElectionStore> OpenStoreAsync() => DisposeAfterTest(await CreateStoreAsync().WaitAsync(WaitTimeout));
 
-    protected async Task<(IElectionStore, IElectionStore)> TwoStoresAsync() => (await StoreAsync(), await StoreAsync());
+    protected async Task<(IElectionStore, IElectionStore)> OpenTwoStoresAsync() => (await OpenStoreAsync(), await OpenStoreAsync());
 
-    protected async Task<RenewAnswer> Renew(IElectionStore store, Term term, TimeSpan? lease = null) =>
-        await store.RenewAsync(term, lease ?? LongLease, Ending).AsTask().WaitAsync(Bound);
+    protected async Task<RenewAnswer> Renew(IElectionStore store, Term term, TimeSpan? leaseDuration = null) =>
+        await store.RenewAsync(term, leaseDuration ?? LongLease, TestCancellation).AsTask().WaitAsync(WaitTimeout);
 
     protected async Task Release(IElectionStore store, Term term) =>
-        await store.ReleaseAsync(term, Ending).AsTask().WaitAsync(Bound);
+        await store.ReleaseAsync(term, TestCancellation).AsTask().WaitAsync(WaitTimeout);
 
     protected Task UntilWaiting(int count, string? election = null) =>
         Until(async () => await CountWaitingAsync(election ?? Election) == count, $"{count} candidates are in the wait queue");
@@ -77,8 +77,8 @@ public abstract partial class StoreConformance<TStore> : StoreFacts
     /// Asserts that <paramref name="actual"/> is not earlier than <paramref name="timestamp"/>, allowing for rounding
     /// by the store's clock.
     /// </summary>
-    protected void NotBefore(long timestamp, long actual) =>
-        Assert.True(actual >= timestamp - Ticks(Precision),
+    protected void AssertNotBefore(long timestamp, long actual) =>
+        Assert.True(actual >= timestamp - Ticks(ClockTolerance),
             $"{TimeSpan.FromSeconds((double)(timestamp - actual) / Clock.TimestampFrequency).TotalMilliseconds} ms too early");
 
     /// <summary>

@@ -5,34 +5,34 @@ namespace AspireElection.Tests.Core;
 /// <summary>Tests the leader's in-process announcements, and that no listener can block them.</summary>
 public sealed class AnnouncementsTests
 {
-    private static readonly Leader Someone = new("node-1", "a", null, 7, default);
+    private static readonly Leader SampleLeader = new("node-1", "a", null, 7, default);
 
     [Fact]
     public void A_leader_announces_itself_and_sends_heartbeats_that_its_followers_acknowledge() => SimulatedWorld.Run(async world =>
     {
         var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
         using var listener = announcements.Listen();
-        var heard = new List<Announcement>();
-        var listening = HearAsync(listener, heard);
+        var received = new List<Announcement>();
+        var listening = CollectAsync(listener, received);
         var (leader, _) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
         var followers = new List<Candidate>();
         for (var number = 2; number <= 5; number++)
             followers.Add((await nodes.StartAsync($"node-{number}", o => o.Announcements = announcements)).Candidate);
-        await world.PassAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
+        await world.DelayAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
 
-        Assert.Equal(["Leads", "Heartbeat", "Heartbeat", "Heartbeat"], heard.Select(a => a.GetType().Name));
-        Assert.All(heard, a => Assert.Equal((Nodes.Election, "node-1", leader.Leadership!.Token), (a.Election, a.Leader.NodeId, a.Leader.Term)));
-        Assert.Equal([1, 2, 3], heard.OfType<Announcement.Heartbeat>().Select(h => h.Number));
+        Assert.Equal(["Leads", "Heartbeat", "Heartbeat", "Heartbeat"], received.Select(a => a.GetType().Name));
+        Assert.All(received, a => Assert.Equal((Nodes.Election, "node-1", leader.Leadership!.Token), (a.Election, a.Leader.NodeId, a.Leader.Term)));
+        Assert.Equal([1, 2, 3], received.OfType<Announcement.Heartbeat>().Select(h => h.Number));
         // The notified listeners include this test and the leader itself; only the followers acknowledge.
-        Assert.All(heard.OfType<Announcement.Heartbeat>(), h => Assert.Equal((4, 6), (h.Acknowledged, h.Told)));
-        Assert.Same(heard[^1], announcements.LastHeartbeat);
+        Assert.All(received.OfType<Announcement.Heartbeat>(), h => Assert.Equal((4, 6), (h.Acknowledged, h.Notified)));
+        Assert.Same(received[^1], announcements.LastHeartbeat);
         Assert.Equal(6, announcements.Listeners);
 
         await leader.StopAsync();
         Assert.Equal(5, announcements.Listeners);
         await world.UntilAsync(() => followers.Exists(f => f.IsLeader), TimeSpan.FromSeconds(1), "another node takes over");
-        await world.PassAsync(Nodes.RenewPeriod + TimeSpan.FromSeconds(0.1));
-        Assert.Equal("Leads", heard[4].GetType().Name);
+        await world.DelayAsync(Nodes.RenewPeriod + TimeSpan.FromSeconds(0.1));
+        Assert.Equal("Leads", received[4].GetType().Name);
         Assert.Equal((3, 1), (announcements.LastHeartbeat!.Acknowledged, announcements.LastHeartbeat.Number));
         foreach (var follower in followers.OrderBy(f => f.IsLeader))
             await follower.StopAsync();
@@ -45,19 +45,19 @@ public sealed class AnnouncementsTests
     public void Followers_become_candidates_when_heartbeats_stop_before_the_lease_expires() => SimulatedWorld.Run(async world =>
     {
         var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
-        var (leader, way) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
+        var (leader, interceptor) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
         var (follower, _) = await nodes.StartAsync("node-2", o => o.Announcements = announcements);
-        await world.PassAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
+        await world.DelayAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
         Assert.Equal(Role.Follower, follower.Role);
         var last = world.Clock.Now;
-        way.OnRenew = (_, _) => throw new StoreUnavailableException("the leader is cut off");
-        way.OnAcquire = _ => throw new StoreUnavailableException("the leader is cut off");
-        way.OnRelease = () => throw new StoreUnavailableException("the leader is cut off");
-        await world.UntilAsync(() => follower.Role == Role.Candidate, Nodes.Lease, "the follower becomes a candidate");
+        interceptor.OnRenew = (_, _) => throw new StoreUnavailableException("the leader is cut off");
+        interceptor.OnAcquire = _ => throw new StoreUnavailableException("the leader is cut off");
+        interceptor.OnRelease = () => throw new StoreUnavailableException("the leader is cut off");
+        await world.UntilAsync(() => follower.Role == Role.Candidate, Nodes.LeaseDuration, "the follower becomes a candidate");
         Assert.False(follower.IsLeader);
         Assert.False(leader.IsLeader, "the leader must step down before a follower becomes a candidate");
-        await world.UntilAsync(() => follower.IsLeader, Nodes.Lease, "the follower leads");
-        Assert.InRange(world.Clock.Now - last, Nodes.Trust.Ticks, Nodes.Lease.Ticks + TimeSpan.TicksPerSecond);
+        await world.UntilAsync(() => follower.IsLeader, Nodes.LeaseDuration, "the follower leads");
+        Assert.InRange(world.Clock.Now - last, Nodes.TrustWindow.Ticks, Nodes.LeaseDuration.Ticks + TimeSpan.TicksPerSecond);
     });
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class AnnouncementsTests
         var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
         await nodes.LeaderAsync("node-1");
         var (follower, _) = await nodes.StartAsync("node-2", o => o.Announcements = announcements);
-        await world.PassAsync(TimeSpan.FromMinutes(1));
+        await world.DelayAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(Role.Follower, follower.Role);
     });
 
@@ -74,12 +74,12 @@ public sealed class AnnouncementsTests
     public async Task A_late_listener_receives_the_current_leader_but_not_an_ended_term()
     {
         var announcements = new Announcements("jobs");
-        announcements.Lead(Someone);
+        announcements.PublishLeader(SampleLeader);
         using var late = announcements.Listen();
         Assert.Equal(7, (await FirstAsync(late)).Leader.Term);
-        announcements.End(7);
+        announcements.EndTerm(7);
         using var later = announcements.Listen();
-        announcements.Lead(Someone with { Term = 8 });
+        announcements.PublishLeader(SampleLeader with { Term = 8 });
         Assert.Equal(8, (await FirstAsync(later)).Leader.Term);
     }
 
@@ -95,38 +95,38 @@ public sealed class AnnouncementsTests
         });
         var announcements = new Announcements(election, capacity: 3);
         using var slow = announcements.Listen();
-        using var quick = announcements.Listen();
-        await using var reading = quick.ReadAsync().GetAsyncEnumerator();
-        announcements.Lead(Someone);
+        using var fast = announcements.Listen();
+        await using var reading = fast.ReadAsync().GetAsyncEnumerator();
+        announcements.PublishLeader(SampleLeader);
         Assert.True(await reading.MoveNextAsync());
         for (var number = 1; number <= 10; number++)
         {
-            announcements.Beat(Someone);
+            announcements.PublishHeartbeat(SampleLeader);
             Assert.True(await reading.MoveNextAsync());
             Assert.Equal(number, Assert.IsType<Announcement.Heartbeat>(reading.Current).Number);
         }
 
-        Assert.Equal((8, 0, 8), (slow.Lost, quick.Lost, counted));
+        Assert.Equal((8, 0, 8), (slow.Lost, fast.Lost, counted));
         slow.Dispose();
-        var kept = new List<Announcement>();
-        await HearAsync(slow, kept);
-        Assert.Equal([8, 9, 10], kept.Cast<Announcement.Heartbeat>().Select(h => h.Number));
+        var retained = new List<Announcement>();
+        await CollectAsync(slow, retained);
+        Assert.Equal([8, 9, 10], retained.Cast<Announcement.Heartbeat>().Select(h => h.Number));
     }
 
     [Fact]
     public async Task Ten_thousand_idle_listeners_block_neither_the_leader_nor_other_listeners()
     {
-        const int Many = 10_000;
+        const int ListenerCount = 10_000;
         const int Beats = 20;
         var announcements = new Announcements("jobs", capacity: 4);
-        var sleepers = Enumerable.Range(0, Many).Select(_ => announcements.Listen()).ToList();
+        var idleListeners = Enumerable.Range(0, ListenerCount).Select(_ => announcements.Listen()).ToList();
         using var reader = announcements.Listen();
         for (var beat = 0; beat < Beats; beat++)
-            announcements.Beat(Someone);
-        Assert.Equal(Many + 1, announcements.LastHeartbeat!.Told);
-        Assert.All(sleepers, s => Assert.Equal(Beats - 4, s.Lost));
+            announcements.PublishHeartbeat(SampleLeader);
+        Assert.Equal(ListenerCount + 1, announcements.LastHeartbeat!.Notified);
+        Assert.All(idleListeners, s => Assert.Equal(Beats - 4, s.Lost));
         Assert.Equal(Beats - 3, Assert.IsType<Announcement.Heartbeat>(await FirstAsync(reader)).Number);
-        sleepers.ForEach(s => s.Dispose());
+        idleListeners.ForEach(s => s.Dispose());
         Assert.Equal(1, announcements.Listeners);
     }
 
@@ -134,18 +134,18 @@ public sealed class AnnouncementsTests
     public async Task Listeners_can_join_and_leave_while_announcements_are_published()
     {
         var announcements = new Announcements("jobs", capacity: 8);
-        using var over = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        var heard = 0L;
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var received = 0L;
         var listening = Enumerable.Range(0, 8).Select(_ => Task.Run(async () =>
         {
             for (var round = 0; round < 200; round++)
             {
                 using var listener = announcements.Listen();
-                await foreach (var announcement in listener.ReadAsync(over.Token))
+                await foreach (var announcement in listener.ReadAsync(timeout.Token))
                 {
                     if (announcement is Announcement.Heartbeat heartbeat)
                         listener.Acknowledge(heartbeat);
-                    Interlocked.Increment(ref heard);
+                    Interlocked.Increment(ref received);
                     break;
                 }
             }
@@ -153,13 +153,13 @@ public sealed class AnnouncementsTests
         var all = Task.WhenAll(listening);
         for (var term = 1; !all.IsCompleted; term++)
         {
-            announcements.Lead(Someone with { Term = term });
-            announcements.Beat(Someone with { Term = term });
+            announcements.PublishLeader(SampleLeader with { Term = term });
+            announcements.PublishHeartbeat(SampleLeader with { Term = term });
             await Task.Yield();
         }
 
         await all;
-        Assert.Equal(1600, heard);
+        Assert.Equal(1600, received);
         Assert.Equal(0, announcements.Listeners);
     }
 
@@ -169,7 +169,7 @@ public sealed class AnnouncementsTests
         var announcements = new Announcements("jobs");
         using var one = announcements.Listen();
         using var other = announcements.Listen();
-        announcements.Beat(Someone);
+        announcements.PublishHeartbeat(SampleLeader);
         var heartbeat = announcements.LastHeartbeat!;
         one.Acknowledge(heartbeat);
         one.Acknowledge(heartbeat);
@@ -180,8 +180,8 @@ public sealed class AnnouncementsTests
     [Fact]
     public void Announcements_of_another_election_or_with_zero_capacity_are_rejected() => SimulatedWorld.Run(world =>
     {
-        var wrong = Assert.Throws<ArgumentException>(() => new Nodes(world).New("node-1", o => o.Announcements = new Announcements("other")));
-        Assert.Contains("'other'", wrong.Message, StringComparison.Ordinal);
+        var exception = Assert.Throws<ArgumentException>(() => new Nodes(world).New("node-1", o => o.Announcements = new Announcements("other")));
+        Assert.Contains("'other'", exception.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentOutOfRangeException>(() => new Announcements("jobs", capacity: 0));
         return Task.CompletedTask;
     });
@@ -193,7 +193,7 @@ public sealed class AnnouncementsTests
         return reading.Current;
     }
 
-    private static async Task HearAsync(Listener listener, List<Announcement> into)
+    private static async Task CollectAsync(Listener listener, List<Announcement> into)
     {
         await foreach (var announcement in listener.ReadAsync())
             into.Add(announcement);

@@ -37,18 +37,18 @@ public sealed class CallerContextTests
     public static TheoryData<string> Names => [.. Calls.Keys];
 
     [Theory, MemberData(nameof(Names))]
-    public Task A_blocked_UI_thread_can_wait_for_a_job_and_then_block_on_another_call(string call) => RunAsync(() => WaitThen(Calls[call]));
+    public Task A_blocked_UI_thread_can_wait_for_a_job_and_then_block_on_another_call(string call) => RunAsync(() => WaitForJobsThenCall(Calls[call]));
 
     [Fact]
     public Task A_task_on_a_single_threaded_scheduler_can_block_without_a_deadlock() => Task.Factory
-        .StartNew(() => WaitThen(Calls["dispose the host"]), CancellationToken.None, TaskCreationOptions.None, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler)
+        .StartNew(() => WaitForJobsThenCall(Calls["dispose the host"]), CancellationToken.None, TaskCreationOptions.None, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler)
         .WaitAsync(TimeSpan.FromMinutes(1));
 
     [Fact]
     public Task A_blocked_UI_thread_can_drive_a_TestElection() => RunAsync(() =>
     {
         var test = new TestElection();
-        var replica = New(test);
+        var replica = CreateReplica(test);
         Block(test.LeadAsync(replica.Node));
         Block(test.RunJobAsync(replica.Node, "job"));
         Block(test.LoseAsync(replica.Node));
@@ -56,10 +56,10 @@ public sealed class CallerContextTests
         Block(test.DisposeAsync());
     });
 
-    private static void WaitThen(Action<Replica> call)
+    private static void WaitForJobsThenCall(Action<Replica> call)
     {
-        var store = new LateAnswers(new InProcessStore());
-        var replica = New(store);
+        var store = new YieldingStore(new InProcessStore());
+        var replica = CreateReplica(store);
         Block(replica.Node.WaitForJobAsync("migrations"));
         Block(replica.Node.WaitForJobAsync("job"));
         Block(replica.Host.StartAsync());
@@ -68,5 +68,5 @@ public sealed class CallerContextTests
         Block(store.DisposeAsync());
     }
 
-    private static Replica New(IElectionStore store) => new("one", store, election => election.AddStep(() => { }).AddJob("job", JobSchedule.Once("1"), () => { }));
+    private static Replica CreateReplica(IElectionStore store) => new("one", store, election => election.AddStep(() => { }).AddJob("job", JobSchedule.Once("1"), () => { }));
 }

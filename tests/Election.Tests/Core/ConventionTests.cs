@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 
 namespace AspireElection.Tests.Core;
 
@@ -17,25 +17,25 @@ public sealed partial class ConventionTests
     {
         var folder = Path.Combine(Election, store);
         // Extension methods are exempt, because they register a store with a host or count a rejected write.
-        var foreign = OfStore(folder)
+        var forbidden = StoreSources(folder)
             .Where(file => !Path.GetFileName(file).EndsWith("Extensions.cs", StringComparison.Ordinal))
             .SelectMany(file => Usings().Matches(File.ReadAllText(file)).Select(m => (File: Path.GetFileName(file), Used: m.Groups[1].Value)))
             .Where(u => u.Used.StartsWith("AspireElection", StringComparison.Ordinal))
             .Where(u => u.Used is not "AspireElection.Timing" && !$"{u.Used}.".StartsWith($"AspireElection.Stores.{Path.GetFileName(store)}.", StringComparison.Ordinal))
             .Select(u => $"{u.File} uses {u.Used}");
-        Assert.Empty(foreign);
-        var core = OfStore(folder).Where(file => CoreTypes().IsMatch(File.ReadAllText(file))).Select(Path.GetFileName);
+        Assert.Empty(forbidden);
+        var core = StoreSources(folder).Where(file => CoreTypes().IsMatch(File.ReadAllText(file))).Select(Path.GetFileName);
         Assert.Empty(core);
     }
 
     [Fact]
     public void Core_code_never_leaves_its_synchronization_context()
     {
-        var leaving = Sources(Path.Combine(Election, "Core"))
+        var violations = Sources(Path.Combine(Election, "Core"))
             .Where(file => !file.Contains($"{Path.DirectorySeparatorChar}Stores{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
-            .Where(file => Leaves().IsMatch(File.ReadAllText(file)))
+            .Where(file => ContextEscapes().IsMatch(File.ReadAllText(file)))
             .Select(Path.GetFileName);
-        Assert.Empty(leaving);
+        Assert.Empty(violations);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed partial class ConventionTests
     /// Lists the source files of a store, except for fenced writes and migrations: those share its folder but serve
     /// applications regardless of the store that runs the election.
     /// </summary>
-    private static IEnumerable<string> OfStore(string folder) =>
+    private static IEnumerable<string> StoreSources(string folder) =>
         Sources(folder).Where(f => Path.GetFileName(Path.GetDirectoryName(f)) is not ("Fencing" or "Migrations"));
 
     private static IEnumerable<string> Sources(string folder) => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories);
@@ -78,5 +78,5 @@ public sealed partial class ConventionTests
     private static partial Regex CoreTypes();
 
     [GeneratedRegex(@"ConfigureAwait|Task\.Run\b|\.ReadAllAsync\(c")]
-    private static partial Regex Leaves();
+    private static partial Regex ContextEscapes();
 }

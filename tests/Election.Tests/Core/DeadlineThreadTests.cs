@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Core;
 /// <summary>Tests, on the real clock, the threads that end a trust window on time and cancel its tokens.</summary>
 public sealed class DeadlineThreadTests
 {
-    private static readonly TimeSpan Bound = TimingBounds.Generous;
+    private static readonly TimeSpan WaitLimit = TimingBounds.Generous;
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(20);
     private readonly BootClock _clock = BootClock.Instance;
 
@@ -16,7 +16,7 @@ public sealed class DeadlineThreadTests
         var deadline = _clock.After(TimeSpan.FromMilliseconds(50));
         var fired = new TaskCompletionSource<(long At, bool OnPool)>();
         thread.Watch(new Deadline(deadline, () => fired.SetResult((_clock.GetTimestamp(), Thread.CurrentThread.IsThreadPoolThread))), Slice);
-        var (at, onPool) = await fired.Task.WaitAsync(Bound);
+        var (at, onPool) = await fired.Task.WaitAsync(WaitLimit);
         Assert.True(at >= deadline);
         Assert.False(onPool);
     }
@@ -31,8 +31,8 @@ public sealed class DeadlineThreadTests
         var moved = _clock.After(TimeSpan.FromMilliseconds(500));
         thread.Watch(new Deadline(early, () => second.SetResult(_clock.GetTimestamp()), movedTo: moved), Slice);
         thread.Watch(new Deadline(middle, () => first.SetResult(_clock.GetTimestamp())), Slice);
-        Assert.True(await first.Task.WaitAsync(Bound) >= middle);
-        Assert.True(await second.Task.WaitAsync(Bound) >= moved);
+        Assert.True(await first.Task.WaitAsync(WaitLimit) >= middle);
+        Assert.True(await second.Task.WaitAsync(WaitLimit) >= moved);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class DeadlineThreadTests
         var deadline = _clock.After(TimeSpan.FromMilliseconds(300));
         thread.Watch(new Deadline(deadline, () => fired = true, movedTo: long.MinValue), Slice);
         thread.Watch(new Deadline(end, done.SetResult), Slice);
-        await done.Task.WaitAsync(Bound);
+        await done.Task.WaitAsync(WaitLimit);
         Assert.False(fired);
     }
 
@@ -62,15 +62,15 @@ public sealed class DeadlineThreadTests
         var threads = new CancellationThreads();
         using var throwing = new CancellationTokenSource();
         throwing.Token.Register(() => throw new InvalidOperationException("a bug in application code"));
-        var gone = new CancellationTokenSource();
-        gone.Dispose();
+        var disposed = new CancellationTokenSource();
+        disposed.Dispose();
         using var last = new CancellationTokenSource();
         var cancelled = new TaskCompletionSource();
         last.Token.Register(cancelled.SetResult);
         threads.Cancel(throwing);
-        threads.Cancel(gone);
+        threads.Cancel(disposed);
         threads.Cancel(last);
-        await cancelled.Task.WaitAsync(Bound);
+        await cancelled.Task.WaitAsync(WaitLimit);
         Assert.True(throwing.IsCancellationRequested);
     }
 
@@ -78,13 +78,13 @@ public sealed class DeadlineThreadTests
     public async Task A_blocking_callback_does_not_delay_other_cancellations()
     {
         var threads = new CancellationThreads();
-        using var free = new ManualResetEventSlim();
-        var blocking = Enumerable.Range(0, CancellationThreads.Most - 1).Select(_ => new CancellationTokenSource()).ToList();
+        using var unblock = new ManualResetEventSlim();
+        var blocking = Enumerable.Range(0, CancellationThreads.MaxThreads - 1).Select(_ => new CancellationTokenSource()).ToList();
         try
         {
             foreach (var source in blocking)
             {
-                source.Token.Register(() => free.Wait(Bound * 3));
+                source.Token.Register(() => unblock.Wait(WaitLimit * 3));
                 threads.Cancel(source);
             }
 
@@ -93,12 +93,12 @@ public sealed class DeadlineThreadTests
                 var cancelled = new TaskCompletionSource();
                 other.Token.Register(cancelled.SetResult);
                 threads.Cancel(other);
-                await cancelled.Task.WaitAsync(Bound);
+                await cancelled.Task.WaitAsync(WaitLimit);
             }
         }
         finally
         {
-            free.Set();
+            unblock.Set();
         }
     }
 
@@ -106,12 +106,12 @@ public sealed class DeadlineThreadTests
     /// A test deadline. If <c>movedTo</c> is set, the deadline moves right after its first read, so a busy machine
     /// cannot move it too late.
     /// </summary>
-    private sealed class Deadline(long at, Action due, long? movedTo = null) : IDeadline
+    private sealed class Deadline(long at, Action onDue, long? movedTo = null) : IDeadline
     {
         private bool _isWatched;
 
-        public long EndDueAt => Interlocked.Exchange(ref _isWatched, true) ? movedTo ?? at : at;
+        public long ExpiresAt => Interlocked.Exchange(ref _isWatched, true) ? movedTo ?? at : at;
 
-        public void EndOnTime() => due();
+        public void Expire() => onDue();
     }
 }

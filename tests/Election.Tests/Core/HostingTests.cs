@@ -12,15 +12,15 @@ namespace AspireElection.Tests.Core;
 /// <summary>Tests an election that is added to a generic host through the public API.</summary>
 public sealed class HostingTests
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task A_host_starts_its_elections_runs_the_jobs_and_resigns_when_it_stops()
     {
         await using var store = new InProcessStore(BootClock.Instance);
-        using var host = Build(election => election.UseInProcess(store).AddLeaderJob<Remembering>());
+        using var host = Build(election => election.UseInProcess(store).AddLeaderJob<RecordingJob>());
         await host.StartAsync();
-        var ran = await host.Services.GetRequiredService<Memory>().Ran.Task.WaitAsync(Bound);
+        var ran = await host.Services.GetRequiredService<RunRecorder>().Ran.Task.WaitAsync(WaitLimit);
         var candidate = host.Services.GetRequiredService<Elections>().Find("jobs")!;
         Assert.Same(candidate, host.Services.GetRequiredKeyedService<Candidate>("jobs"));
         Assert.True(candidate.IsLeader);
@@ -34,7 +34,7 @@ public sealed class HostingTests
     public async Task Hosts_that_share_a_folder_take_over_from_each_other()
     {
         using var folder = new LockFolder();
-        await TwoHosts.FollowEachOtherAsync(election => election.UseFile(folder.Path));
+        await TwoHosts.AssertHandoverAsync(election => election.UseFile(folder.Path));
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class HostingTests
         await using var store = new InProcessStore(BootClock.Instance);
         using var host = Build(election => election.UseInProcess(store));
         var candidate = host.Services.GetRequiredKeyedService<Candidate>("jobs");
-        var held = await candidate.UntilLeadingAsync().WaitAsync(Bound);
+        var held = await candidate.UntilLeadingAsync().WaitAsync(WaitLimit);
         await host.StartAsync();
         Assert.Same(held, candidate.Leadership);
         await host.StopAsync();
@@ -61,54 +61,54 @@ public sealed class HostingTests
             options.RetryPeriod = TimeSpan.FromMinutes(1);
         }).UseStore(_ => store);
         using var host = builder.Build();
-        var wrong = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
-        Assert.Equal(2, wrong.Failures.Count());
+        var exception = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+        Assert.Equal(2, exception.Failures.Count());
     }
 
     [Fact]
     public void An_election_without_a_store_throws_a_descriptive_error()
     {
         using var host = Build(_ => { });
-        var wrong = Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<Elections>());
-        Assert.StartsWith("Election 'jobs' has no store", wrong.Message, StringComparison.Ordinal);
+        var exception = Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<Elections>());
+        Assert.StartsWith("Election 'jobs' has no store", exception.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Errors_about_invalid_services_and_jobs_name_the_application_classes()
     {
         using var host = Build(election => election.UseInProcess()
-            .AddLeaderService<Idle>().AddLeaderService<Idle>().AddLeaderService<Idle>("no name").AddLeaderJob<AtNoHour>());
-        var wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+            .AddLeaderService<Idle>().AddLeaderService<Idle>().AddLeaderService<Idle>("no name").AddLeaderJob<InvalidCronJob>());
+        var exception = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
         Assert.StartsWith(
             "Jobs of election 'jobs': Idle.Name is 'no name'; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -; "
-            + "'Idle' is the name of Idle and Idle; allowed: one job of a name; InvalidCronJob.Schedule: '0 25 * * *' is no cron expression: ",
-            wrong.Message,
+            + "'Idle' is the name of Idle and Idle; job names must be unique; InvalidCronJob.Schedule: '0 25 * * *' is not a valid cron expression: ",
+            exception.Message,
             StringComparison.Ordinal);
-        Assert.DoesNotContain('\n', wrong.Message);
+        Assert.DoesNotContain('\n', exception.Message);
     }
 
     [Fact]
     public async Task Two_elections_can_each_have_a_job_with_the_same_name()
     {
         var builder = Host.CreateApplicationBuilder();
-        builder.AddElection("one", options => options.NodeId = "node-1").UseInProcess().AddLeaderJob<Remembering>();
-        builder.AddElection("two", options => options.NodeId = "node-1").UseInProcess().AddLeaderJob<Remembering>();
-        builder.Services.AddSingleton<Memory>();
+        builder.AddElection("one", options => options.NodeId = "node-1").UseInProcess().AddLeaderJob<RecordingJob>();
+        builder.AddElection("two", options => options.NodeId = "node-1").UseInProcess().AddLeaderJob<RecordingJob>();
+        builder.Services.AddSingleton<RunRecorder>();
         using var host = builder.Build();
         await host.StartAsync();
-        await host.Services.GetRequiredService<Memory>().Ran.Task.WaitAsync(Bound);
+        await host.Services.GetRequiredService<RunRecorder>().Ran.Task.WaitAsync(WaitLimit);
         await host.StopAsync();
     }
 
     private static IHost Build(Action<ElectionBuilder> add)
     {
         var builder = Host.CreateApplicationBuilder();
-        builder.Services.AddSingleton<Memory>();
+        builder.Services.AddSingleton<RunRecorder>();
         add(builder.AddElection("jobs", options => options.NodeId = "node-1"));
         return builder.Build();
     }
 
-    private sealed class AtNoHour : ILeaderJob
+    private sealed class InvalidCronJob : ILeaderJob
     {
         public string Name => "at-no-hour";
 
@@ -124,12 +124,12 @@ public sealed class HostingTests
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    private sealed class Memory
+    private sealed class RunRecorder
     {
         public TaskCompletionSource<long> Ran { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    private sealed class Remembering(Memory memory) : ILeaderJob
+    private sealed class RecordingJob(RunRecorder recorder) : ILeaderJob
     {
         public string Name => "remembering";
 
@@ -137,7 +137,7 @@ public sealed class HostingTests
 
         public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
         {
-            memory.Ran.TrySetResult(context.Term.Token);
+            recorder.Ran.TrySetResult(context.Term.Token);
             return Task.FromResult(JobOutcome.Done);
         }
     }

@@ -8,8 +8,8 @@ namespace AspireElection.Tests.Core;
 /// </summary>
 internal static class Metrics
 {
-    /// <param name="measured">Receives the instrument name, the value and the tags of each measurement.</param>
-    public static MeterListener Listen(Action<string, double, Dictionary<string, object?>> measured)
+    /// <param name="onMeasurement">Receives the instrument name, the value and the tags of each measurement.</param>
+    public static MeterListener Listen(Action<string, double, Dictionary<string, object?>> onMeasurement)
     {
         var meters = new MeterListener
         {
@@ -19,8 +19,8 @@ internal static class Metrics
                     listener.EnableMeasurementEvents(instrument);
             },
         };
-        meters.SetMeasurementEventCallback<long>((i, value, tags, _) => measured(i.Name, value, new(tags.ToArray())));
-        meters.SetMeasurementEventCallback<double>((i, value, tags, _) => measured(i.Name, value, new(tags.ToArray())));
+        meters.SetMeasurementEventCallback<long>((i, value, tags, _) => onMeasurement(i.Name, value, new(tags.ToArray())));
+        meters.SetMeasurementEventCallback<double>((i, value, tags, _) => onMeasurement(i.Name, value, new(tags.ToArray())));
         meters.Start();
         return meters;
     }

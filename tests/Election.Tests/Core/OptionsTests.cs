@@ -62,10 +62,10 @@ public sealed class OptionsTests
     [MemberData(nameof(Durations))]
     public void A_duration_above_24_h_or_far_below_0_is_reported_as_a_problem_without_throwing(string setting)
     {
-        foreach (var wrong in (TimeSpan[])[TimeSpan.MaxValue, TimeSpan.FromHours(24) + TimeSpan.FromTicks(1), TimeSpan.MinValue, -TimeSpan.FromDays(2)])
+        foreach (var invalid in (TimeSpan[])[TimeSpan.MaxValue, TimeSpan.FromHours(24) + TimeSpan.FromTicks(1), TimeSpan.MinValue, -TimeSpan.FromDays(2)])
         {
             var options = new ElectionOptions { NodeId = "a b" };
-            typeof(ElectionOptions).GetProperty(setting)!.SetValue(options, wrong);
+            typeof(ElectionOptions).GetProperty(setting)!.SetValue(options, invalid);
             var problems = ElectionOptionsValidator.Problems("jobs", options);
             Assert.Equal(["NodeId", setting], problems.Select(p => p.Setting));
             Assert.Equal("at most 24h, and not below 0", problems[1].Allowed);
@@ -104,10 +104,10 @@ public sealed class OptionsTests
     public async Task A_candidate_rejects_invalid_options_and_a_second_start()
     {
         await using var store = new InProcessStore(TimeProvider.System);
-        var wrong = Assert.Throws<ArgumentException>(
+        var exception = Assert.Throws<ArgumentException>(
             () => new Candidate("jobs", store, new ElectionOptions { NodeId = "a b", LeaseDuration = TimeSpan.Zero }));
-        Assert.Contains("NodeId is 'a b'", wrong.Message, StringComparison.Ordinal);
-        Assert.Contains("LeaseDuration is 0s", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("NodeId is 'a b'", exception.Message, StringComparison.Ordinal);
+        Assert.Contains("LeaseDuration is 0s", exception.Message, StringComparison.Ordinal);
         await using var candidate = new Candidate("jobs", store, new ElectionOptions { NodeId = "a" });
         await candidate.StartAsync();
         await Assert.ThrowsAsync<InvalidOperationException>(candidate.StartAsync);

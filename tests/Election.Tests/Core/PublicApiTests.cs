@@ -12,7 +12,7 @@ public sealed class PublicApiTests
     [Fact]
     public void Every_released_public_member_still_exists()
     {
-        var surface = Surface.Of(LibraryAssemblies.All.Append(typeof(WebElectionExtensions).Assembly)).ToHashSet();
+        var surface = ApiSurface.Of(LibraryAssemblies.All.Append(typeof(WebElectionExtensions).Assembly)).ToHashSet();
         Assert.All(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "public-api.txt")), released => Assert.Contains(released, surface));
     }
 }

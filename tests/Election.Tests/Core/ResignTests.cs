@@ -13,57 +13,57 @@ public sealed class ResignTests
         var nodes = new Nodes(world);
         var drained = false;
         var releasedAfterDrain = false;
-        var (leader, way) = await nodes.LeaderAsync("node-1", o =>
+        var (leader, interceptor) = await nodes.LeaderAsync("node-1", o =>
         {
             o.DrainLimit = TimeSpan.FromSeconds(30);
             o.WhileLeading.Add(async held =>
             {
                 await SimulatedWorld.CancelledAsync(held.Resigning);
-                await world.PassAsync(TimeSpan.FromSeconds(20));
+                await world.DelayAsync(TimeSpan.FromSeconds(20));
                 Assert.True(held.IsTrusted, "the node must remain leader through a drain that outlasts the lease duration");
                 drained = true;
             });
         });
-        way.OnRelease = () =>
+        interceptor.OnRelease = () =>
         {
             releasedAfterDrain = drained;
             Assert.False(leader.IsLeader, "the leader must step down before it releases the lease");
         };
-        var before = way.Renewals;
+        var before = interceptor.Renewals;
         Assert.True(await leader.ResignAsync());
         Assert.True(releasedAfterDrain);
-        Assert.True(way.Renewals > before + 4);
+        Assert.True(interceptor.Renewals > before + 4);
     });
 
     [Fact]
     public void A_resigned_leader_yields_to_a_new_node_that_its_heartbeat_discovers_first() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
-        var (leader, way) = await nodes.LeaderAsync("node-1");
-        await world.PassAsync(TimeSpan.FromMilliseconds(100));
+        var (leader, interceptor) = await nodes.LeaderAsync("node-1");
+        await world.DelayAsync(TimeSpan.FromMilliseconds(100));
         await nodes.Store.HeartbeatAsync(new Member(Nodes.Election, new CandidateId("node-2", "new"), Role.Follower, 0, null, 0), CancellationToken.None);
-        way.ListWaitsFor = Task.Delay(TimeSpan.FromMilliseconds(100), world.Clock);
+        interceptor.ListWaitsFor = Task.Delay(TimeSpan.FromMilliseconds(100), world.Clock);
         await leader.ResignAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         Assert.False(leader.IsLeader);
     });
 
     [Fact]
     public void A_drain_is_canceled_at_the_drain_limit() => SimulatedWorld.Run(async world =>
     {
-        var cutAt = 0L;
+        var canceledAt = 0L;
         var (leader, _) = await new Nodes(world).LeaderAsync("node-1", o =>
         {
             o.DrainLimit = TimeSpan.FromSeconds(4);
             o.WhileLeading.Add(async held =>
             {
                 await SimulatedWorld.CancelledAsync(held.Lost);
-                cutAt = world.Clock.Now;
+                canceledAt = world.Clock.Now;
             });
         });
-        var toldAt = world.Clock.Now;
+        var signaledAt = world.Clock.Now;
         await leader.ResignAsync();
-        Assert.Equal(TimeSpan.FromSeconds(4), TimeSpan.FromTicks(cutAt - toldAt));
+        Assert.Equal(TimeSpan.FromSeconds(4), TimeSpan.FromTicks(canceledAt - signaledAt));
     });
 
     [Fact]
@@ -73,17 +73,17 @@ public sealed class ResignTests
         var (first, _) = await nodes.LeaderAsync("node-1");
         var (second, _) = await nodes.StartAsync("node-2");
         var (third, _) = await nodes.StartAsync("node-3");
-        await world.PassAsync(TimeSpan.FromSeconds(25));
+        await world.DelayAsync(TimeSpan.FromSeconds(25));
         await first.ResignAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
         var resignedAt = world.Clock.Now;
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         await second.StopAsync();
         await world.UntilAsync(() => third.IsLeader, TimeSpan.FromSeconds(1), "the third node leads, although the first would be ahead of it in the queue");
 
         await third.StopAsync();
         await world.UntilAsync(() => first.IsLeader, TimeSpan.FromSeconds(4), "the first node leads again, because no other node acquires the lease");
-        Assert.True(world.Clock.Now - resignedAt < Nodes.Lease.Ticks, "the first node must lead again within one lease duration");
+        Assert.True(world.Clock.Now - resignedAt < Nodes.LeaseDuration.Ticks, "the first node must lead again within one lease duration");
     });
 
     [Fact]
@@ -91,16 +91,16 @@ public sealed class ResignTests
     {
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("node-1");
-        await world.PassAsync(TimeSpan.FromSeconds(25));
-        var (second, way) = nodes.New("node-2");
-        way.OnAcquire = async acquire =>
+        await world.DelayAsync(TimeSpan.FromSeconds(25));
+        var (second, interceptor) = nodes.New("node-2");
+        interceptor.OnAcquire = async acquire =>
         {
             // A cold process needs a moment before it joins the queue.
             await Task.Delay(TimeSpan.FromMilliseconds(200), world.Clock);
             return await acquire();
         };
         await second.StartAsync();
-        await world.PassAsync(TimeSpan.FromMilliseconds(100));
+        await world.DelayAsync(TimeSpan.FromMilliseconds(100));
         await first.ResignAsync();
         await world.UntilAsync(() => first.IsLeader || second.IsLeader, TimeSpan.FromSeconds(1), "one of the two nodes leads");
         Assert.True(second.IsLeader);
@@ -112,7 +112,7 @@ public sealed class ResignTests
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("node-1");
         var (second, _) = await nodes.StartAsync("node-2");
-        await world.PassAsync(TimeSpan.FromSeconds(25));
+        await world.DelayAsync(TimeSpan.FromSeconds(25));
         await first.ResignAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
         await second.ResignAsync();
@@ -123,27 +123,27 @@ public sealed class ResignTests
     public void A_resigned_leader_with_higher_priority_does_not_preempt_until_it_campaigns_again() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
-        var (better, _) = await nodes.LeaderAsync("node-1", o => o.Priority = 5);
+        var (preferred, _) = await nodes.LeaderAsync("node-1", o => o.Priority = 5);
         var leaders = new List<string>();
         var (other, _) = await nodes.StartAsync("node-2", o => o.Callbacks.NewLeader = leader => leaders.Add(leader.NodeId));
-        await world.PassAsync(TimeSpan.FromSeconds(25));
-        await better.ResignAsync();
+        await world.DelayAsync(TimeSpan.FromSeconds(25));
+        await preferred.ResignAsync();
         await world.UntilAsync(() => other.IsLeader, TimeSpan.FromSeconds(1), "the other node leads");
         var term = other.Leadership!.Token;
-        await world.PassAsync(Nodes.Lease - TimeSpan.FromMilliseconds(100));
+        await world.DelayAsync(Nodes.LeaseDuration - TimeSpan.FromMilliseconds(100));
         Assert.Equal(term, other.Leadership?.Token);
-        await world.UntilAsync(() => better.IsLeader, TimeSpan.FromMinutes(1), "the higher-priority node leads again");
+        await world.UntilAsync(() => preferred.IsLeader, TimeSpan.FromMinutes(1), "the higher-priority node leads again");
         Assert.Equal(["node-1", "node-2", "node-1"], leaders);
     });
 
     [Fact]
     public void A_single_node_campaigns_again_immediately_after_resigning() => SimulatedWorld.Run(async world =>
     {
-        var (only, _) = await new Nodes(world).LeaderAsync("node-1");
-        var term = only.Leadership!.Token;
-        await only.ResignAsync();
-        await world.UntilAsync(() => only.IsLeader, TimeSpan.FromSeconds(1), "the node leads again");
-        Assert.True(only.Leadership!.Token > term);
+        var (single, _) = await new Nodes(world).LeaderAsync("node-1");
+        var term = single.Leadership!.Token;
+        await single.ResignAsync();
+        await world.UntilAsync(() => single.IsLeader, TimeSpan.FromSeconds(1), "the node leads again");
+        Assert.True(single.Leadership!.Token > term);
     });
 
     [Fact]
@@ -155,22 +155,22 @@ public sealed class ResignTests
         var (first, _) = await nodes.LeaderAsync("node-2", o =>
         {
             o.Priority = 5;
-            o.Callbacks.LostLeadership = (_, why) => reason = why;
+            o.Callbacks.LostLeadership = (_, lossReason) => reason = lossReason;
             o.WhileLeading.Add(async held =>
             {
                 await SimulatedWorld.CancelledAsync(held.Resigning);
-                await world.PassAsync(TimeSpan.FromSeconds(2));
+                await world.DelayAsync(TimeSpan.FromSeconds(2));
                 drained = held.IsTrusted;
             });
         });
         await nodes.StartAsync("node-1", o => o.Priority = 5);
-        await world.PassAsync(TimeSpan.FromMinutes(2));
+        await world.DelayAsync(TimeSpan.FromMinutes(2));
         Assert.True(first.IsLeader);
-        var (better, _) = await nodes.StartAsync("node-9", o => o.Priority = 6);
-        await world.UntilAsync(() => better.IsLeader, TimeSpan.FromMinutes(1), "the higher-priority node leads");
+        var (preferred, _) = await nodes.StartAsync("node-9", o => o.Priority = 6);
+        await world.UntilAsync(() => preferred.IsLeader, TimeSpan.FromMinutes(1), "the higher-priority node leads");
         Assert.Equal((LossReason.Preempted, true), (reason, drained));
-        await world.PassAsync(TimeSpan.FromMinutes(2));
-        Assert.True(better.IsLeader, "leadership must not flap");
+        await world.DelayAsync(TimeSpan.FromMinutes(2));
+        Assert.True(preferred.IsLeader, "leadership must not flap");
     });
 
     [Fact]
@@ -178,9 +178,9 @@ public sealed class ResignTests
     {
         var nodes = new Nodes(world);
         LossReason? reason = null;
-        var (first, _) = await nodes.LeaderAsync("node-1", o => o.Callbacks.LostLeadership = (_, why) => reason = why);
+        var (first, _) = await nodes.LeaderAsync("node-1", o => o.Callbacks.LostLeadership = (_, lossReason) => reason = lossReason);
         var (second, _) = await nodes.StartAsync("node-2");
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         await first.StopAsync();
         Assert.Equal(LossReason.Stopped, reason);
         Assert.Equal(Role.Stopped, first.Role);
@@ -192,20 +192,20 @@ public sealed class ResignTests
     public void The_next_campaign_waits_for_slow_work_of_the_previous_term_to_finish() => SimulatedWorld.Run(async world =>
     {
         var running = 0;
-        var (leader, way) = await new Nodes(world).LeaderAsync("node-1", o => o.WhileLeading.Add(async held =>
+        var (leader, interceptor) = await new Nodes(world).LeaderAsync("node-1", o => o.WhileLeading.Add(async held =>
         {
             Assert.Equal(1, ++running);
             await SimulatedWorld.CancelledAsync(held.Lost);
-            await world.PassAsync(TimeSpan.FromSeconds(2));
+            await world.DelayAsync(TimeSpan.FromSeconds(2));
             running--;
         }));
-        way.OnRenew = (_, _) =>
+        interceptor.OnRenew = (_, _) =>
         {
-            way.OnRenew = null;
+            interceptor.OnRenew = null;
             return new ValueTask<RenewAnswer>(RenewAnswer.Lost);
         };
-        await world.UntilAsync(() => !leader.IsLeader, Nodes.Lease, "the node loses the lease");
-        await world.UntilAsync(() => leader.IsLeader, Nodes.Lease * 3, "the node leads again");
+        await world.UntilAsync(() => !leader.IsLeader, Nodes.LeaseDuration, "the node loses the lease");
+        await world.UntilAsync(() => leader.IsLeader, Nodes.LeaseDuration * 3, "the node leads again");
         Assert.Equal(1, running);
     });
 }

@@ -11,24 +11,24 @@ public sealed class RobustnessTests
     public void Work_that_throws_synchronously_does_not_cause_a_release_while_other_work_runs() => SimulatedWorld.Run(async world =>
     {
         var running = false;
-        var (leader, way) = await new Nodes(world).LeaderAsync("node-1", o =>
+        var (leader, interceptor) = await new Nodes(world).LeaderAsync("node-1", o =>
         {
             o.DrainLimit = TimeSpan.FromSeconds(30);
             o.WhileLeading.Add(async held =>
             {
                 running = true;
                 await SimulatedWorld.CancelledAsync(held.Resigning);
-                await world.PassAsync(TimeSpan.FromSeconds(5));
+                await world.DelayAsync(TimeSpan.FromSeconds(5));
                 running = false;
             });
             o.WhileLeading.Add(_ => throw new InvalidOperationException("broken work"));
         });
-        await world.PassAsync(TimeSpan.FromSeconds(1));
-        var releasedUnderWork = false;
-        way.OnRelease = () => releasedUnderWork = running;
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
+        var releasedWhileRunning = false;
+        interceptor.OnRelease = () => releasedWhileRunning = running;
         Assert.True(running);
         Assert.True(await leader.ResignAsync());
-        Assert.False(releasedUnderWork);
+        Assert.False(releasedWhileRunning);
     });
 
     [Fact]
@@ -38,13 +38,13 @@ public sealed class RobustnessTests
         var (node, _) = new Nodes(world).New("node-1", o => o.Address = () =>
             broken ? throw new InvalidOperationException("no address") : "http://127.0.0.1:1");
         await node.StartAsync();
-        await world.PassAsync(Nodes.Lease);
+        await world.DelayAsync(Nodes.LeaseDuration);
         Assert.False(node.IsLeader);
         broken = false;
-        await world.UntilAsync(() => node.IsLeader, Nodes.Lease * 3, "the node leads");
+        await world.UntilAsync(() => node.IsLeader, Nodes.LeaseDuration * 3, "the node leads");
         Assert.Equal("http://127.0.0.1:1", node.Leader!.Address);
         broken = true;
-        await world.PassAsync(Nodes.Lease * 2);
+        await world.DelayAsync(Nodes.LeaseDuration * 2);
         Assert.True(node.IsLeader);
         Assert.Null(node.Leader!.Address);
     });
@@ -52,17 +52,17 @@ public sealed class RobustnessTests
     [Fact]
     public void Waiting_for_work_of_the_previous_term_does_not_count_as_a_stalled_loop() => SimulatedWorld.Run(async world =>
     {
-        var (leader, way) = await new Nodes(world).LeaderAsync("node-1", o =>
+        var (leader, interceptor) = await new Nodes(world).LeaderAsync("node-1", o =>
         {
             o.DrainLimit = TimeSpan.FromMinutes(2);
-            o.WhileLeading.Add(_ => world.PassAsync(TimeSpan.FromMinutes(2)));
+            o.WhileLeading.Add(_ => world.DelayAsync(TimeSpan.FromMinutes(2)));
         });
-        way.OnRenew = (_, _) => new ValueTask<RenewAnswer>(RenewAnswer.Lost);
-        await world.UntilAsync(() => !leader.IsLeader, Nodes.Lease, "the node loses the lease");
+        interceptor.OnRenew = (_, _) => new ValueTask<RenewAnswer>(RenewAnswer.Lost);
+        await world.UntilAsync(() => !leader.IsLeader, Nodes.LeaseDuration, "the node loses the lease");
         for (var second = 0; second < 90; second++)
         {
-            Assert.True(leader.LoopSilence < Nodes.Lease * 2, $"the loop has not run for {leader.LoopSilence}");
-            await world.PassAsync(TimeSpan.FromSeconds(1));
+            Assert.True(leader.TimeSinceLastLoop < Nodes.LeaseDuration * 2, $"the loop has not run for {leader.TimeSinceLastLoop}");
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
         }
     });
 
@@ -70,9 +70,9 @@ public sealed class RobustnessTests
     public async Task A_blocking_callback_does_not_hang_StopAsync()
     {
         await using var store = new InProcessStore(BootClock.Instance);
-        using var free = new ManualResetEventSlim();
+        using var unblock = new ManualResetEventSlim();
         var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromSeconds(2) };
-        options.Callbacks.LostLeadership = (_, _) => free.Wait(TimeSpan.FromMinutes(1));
+        options.Callbacks.LostLeadership = (_, _) => unblock.Wait(TimeSpan.FromMinutes(1));
         var candidate = new Candidate("jobs", store, options);
         await candidate.UntilLeadingAsync();
         try
@@ -81,7 +81,7 @@ public sealed class RobustnessTests
         }
         finally
         {
-            free.Set();
+            unblock.Set();
         }
     }
 
@@ -90,13 +90,13 @@ public sealed class RobustnessTests
     {
         var nodes = new Nodes(world);
         await nodes.LeaderAsync("node-1");
-        var (waiter, way) = nodes.New("node-2");
-        way.OnAcquire = _ => new ValueTask<Grant>(new TaskCompletionSource<Grant>().Task);
+        var (waiter, interceptor) = nodes.New("node-2");
+        interceptor.OnAcquire = _ => new ValueTask<Grant>(new TaskCompletionSource<Grant>().Task);
         await waiter.StartAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         var before = world.Clock.Now;
         await waiter.StopAsync();
-        Assert.True(world.Clock.Now - before <= Nodes.Lease.Ticks, "the stop must complete within one lease duration");
+        Assert.True(world.Clock.Now - before <= Nodes.LeaseDuration.Ticks, "the stop must complete within one lease duration");
     });
 
     [Fact]
@@ -104,14 +104,14 @@ public sealed class RobustnessTests
     {
         var nodes = new Nodes(world);
         var (leader, _) = await nodes.LeaderAsync("node-1");
-        var way = new InterceptedStore(nodes.Store);
-        var options = new ElectionOptions { NodeId = "node-2", LeaseDuration = Nodes.Lease };
-        var node = new Candidate(Nodes.Election, way, options, new KeptLog(logging: _ => throw new IOException("No space left on device")), world.Clock, world.Threads, new Random(1));
-        way.Away = new StoreUnavailableException("unavailable");
+        var interceptor = new InterceptedStore(nodes.Store);
+        var options = new ElectionOptions { NodeId = "node-2", LeaseDuration = Nodes.LeaseDuration };
+        var node = new Candidate(Nodes.Election, interceptor, options, new CapturingLogger(onLog: _ => throw new IOException("No space left on device")), world.Clock, world.Threads, new Random(1));
+        interceptor.Failure = new StoreUnavailableException("unavailable");
         await node.StartAsync();
-        await world.PassAsync(Nodes.Lease);
-        way.Away = null;
-        await world.PassAsync(Nodes.Lease * 2);
+        await world.DelayAsync(Nodes.LeaseDuration);
+        interceptor.Failure = null;
+        await world.DelayAsync(Nodes.LeaseDuration * 2);
         Assert.Equal("node-1", node.Leader?.NodeId);
         Assert.Contains(leader.LiveMembers, m => m.Id == node.Id);
         await node.StopAsync();
@@ -122,12 +122,12 @@ public sealed class RobustnessTests
     [Fact]
     public void A_candidate_that_was_stopped_before_it_started_cannot_start() => SimulatedWorld.Run(async world =>
     {
-        var (node, way) = new Nodes(world).New("node-1");
+        var (node, interceptor) = new Nodes(world).New("node-1");
         await node.StopAsync();
         await Assert.ThrowsAsync<InvalidOperationException>(node.StartAsync);
         await Assert.ThrowsAsync<OperationCanceledException>(() => node.CampaignAsync());
-        await world.PassAsync(Nodes.Lease);
-        Assert.Null(way.Candidacy);
+        await world.DelayAsync(Nodes.LeaseDuration);
+        Assert.Null(interceptor.Candidacy);
         Assert.Equal(Role.Stopped, node.Role);
     });
 }

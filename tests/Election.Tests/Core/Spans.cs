@@ -5,13 +5,13 @@ namespace AspireElection.Tests.Core;
 /// <summary>Listens to the spans of this process, including those of other tests that run concurrently.</summary>
 internal static class Spans
 {
-    public static ActivityListener Listen(Action<Activity> ended, params string[] sources)
+    public static ActivityListener Listen(Action<Activity> onStopped, params string[] sources)
     {
         var listener = new ActivityListener
         {
             ShouldListenTo = source => sources.Contains(source.Name),
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
-            ActivityStopped = ended,
+            ActivityStopped = onStopped,
         };
         ActivitySource.AddActivityListener(listener);
         return listener;

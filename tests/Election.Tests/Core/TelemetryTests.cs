@@ -39,7 +39,7 @@ public sealed class TelemetryTests
         using var span = source.StartActivity("start-up");
         Assert.NotNull(span);
         var seen = new TaskCompletionSource<(Activity? Before, Activity? After)>();
-        _ = Timing.Apart.Start(async () =>
+        _ = Timing.DetachedTask.Start(async () =>
         {
             var before = Activity.Current;
             await Task.Yield();
@@ -64,7 +64,7 @@ public sealed class TelemetryTests
         using var activities = Spans.Listen(all.Add, ElectionTelemetry.Name);
 
         var (candidate, _) = await new Nodes(world).LeaderAsync(node);
-        await world.PassAsync(TimeSpan.FromSeconds(10));
+        await world.DelayAsync(TimeSpan.FromSeconds(10));
         meters.RecordObservableInstruments();
         await candidate.ResignAsync();
         await candidate.StopAsync();
@@ -90,10 +90,10 @@ public sealed class TelemetryTests
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("trace-1");
         var (second, _) = await nodes.StartAsync("trace-2");
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         await first.ResignAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         foreach (var job in new[] { "first", "second" })
             second.Telemetry.StartJob(job, second.Leadership!.Token)!.Dispose();
 
@@ -118,10 +118,10 @@ public sealed class TelemetryTests
         var nodes = new Nodes(world);
         var (first, _) = await nodes.LeaderAsync("sum-1");
         var (second, _) = await nodes.StartAsync("sum-2");
-        await world.PassAsync(TimeSpan.FromSeconds(30));
+        await world.DelayAsync(TimeSpan.FromSeconds(30));
         await first.ResignAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
-        await world.PassAsync(TimeSpan.FromSeconds(30));
+        await world.DelayAsync(TimeSpan.FromSeconds(30));
 
         measured.Clear();
         meters.RecordObservableInstruments();
@@ -134,18 +134,18 @@ public sealed class TelemetryTests
     public void A_rejected_stale_write_is_tagged_with_the_election_store_and_the_sink() => SimulatedWorld.Run(async world =>
     {
         const string node = "telemetry-of-refusals";
-        var told = new List<string>();
+        var reported = new List<string>();
         using var meters = Metrics.Listen((name, _, tags) =>
         {
             if (name == "election.stale_writes.refused" && tags["election.node.id"] is node)
-                told.Add($"{tags["election.name"]} {tags.GetValueOrDefault("election.store") ?? "-"} {tags["election.sink"]}");
+                reported.Add($"{tags["election.name"]} {tags.GetValueOrDefault("election.store") ?? "-"} {tags["election.sink"]}");
         });
         var (candidate, _) = await new Nodes(world).LeaderAsync(node);
         var term = candidate.Leadership!.Term;
         ElectionTelemetry.StaleWriteRefused(term, "redis");
         await candidate.StopAsync();
         ElectionTelemetry.StaleWriteRefused(term, "redis");
-        Assert.Equal(["jobs memory redis", "jobs - redis"], told);
+        Assert.Equal(["jobs memory redis", "jobs - redis"], reported);
     });
 
     [Fact]
@@ -165,11 +165,11 @@ public sealed class TelemetryTests
         var store = new Nodes(world).Store;
         foreach (var election in new[] { "many-1", "many-2", "many-3" })
         {
-            var options = new ElectionOptions { NodeId = node, LeaseDuration = Nodes.Lease, ElectionAttributes = false };
-            await world.NewCandidate(election, store, options, null, new Random(1)).UntilLeadingAsync();
+            var options = new ElectionOptions { NodeId = node, LeaseDuration = Nodes.LeaseDuration, ElectionAttributes = false };
+            await world.CreateCandidate(election, store, options, null, new Random(1)).UntilLeadingAsync();
         }
 
-        await world.PassAsync(TimeSpan.FromSeconds(4));
+        await world.DelayAsync(TimeSpan.FromSeconds(4));
         meters.RecordObservableInstruments();
         Assert.Equal(3, Assert.Single(measured["election.is_leader"]));
         Assert.Equal(3, Assert.Single(measured["election.members"]));

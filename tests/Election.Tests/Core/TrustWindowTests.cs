@@ -48,16 +48,16 @@ public sealed class TrustWindowTests
     public void EndedAt_is_the_time_of_closing_or_expiry_and_not_the_time_of_detection()
     {
         var closed = new TrustWindow(_clock, 100);
-        var over = new TrustWindow(_clock, 100);
-        Assert.Null(over.EndedAt);
+        var expired = new TrustWindow(_clock, 100);
+        Assert.Null(expired.EndedAt);
         _clock.MoveTo(50);
         closed.Close();
         _clock.MoveTo(150);
-        over.Close();
+        expired.Close();
         closed.Close();
         Assert.Equal(50, closed.EndedAt);
-        Assert.Equal(100, over.EndedAt);
-        Assert.Equal(long.MinValue, over.Until);
+        Assert.Equal(100, expired.EndedAt);
+        Assert.Equal(long.MinValue, expired.Until);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed partial class ContrastTests
             pairs.Add("card", condition, Text);
         }
 
-        for (var node = 0; node < Timeline.NodeColours.Count; node++)
+        for (var node = 0; node < Timeline.NodeColors.Count; node++)
         {
             pairs.Add("on-node", $"node-{node}", Text);
             pairs.Add($"node-{node}", "card", Shape);
@@ -39,30 +39,30 @@ public sealed partial class ContrastTests
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public void Color_pair_meets_the_minimum_contrast_ratio(string colour, string ground, double least)
+    public void Color_pair_meets_the_minimum_contrast_ratio(string color, string background, double minRatio)
     {
-        foreach (var (scheme, colours) in new[] { ("light", Colours(false)), ("dark", Colours(true)) })
+        foreach (var (scheme, colors) in new[] { ("light", ReadColors(false)), ("dark", ReadColors(true)) })
         {
-            var ratio = Contrast(colours[colour], colours[ground]);
-            Assert.True(ratio >= least, $"{colour} on {ground}, {scheme}: {ratio:0.00}, but at least {least} is required");
+            var ratio = Contrast(colors[color], colors[background]);
+            Assert.True(ratio >= minRatio, $"{color} on {background}, {scheme}: {ratio:0.00}, but at least {minRatio} is required");
         }
     }
 
-    private static Dictionary<string, string> Colours(bool dark)
+    private static Dictionary<string, string> ReadColors(bool dark)
     {
         using var stream = typeof(PageView).Assembly.GetManifestResourceStream("page.css")!;
         using var reader = new StreamReader(stream);
         var css = reader.ReadToEnd();
         var blocks = DarkBlocks().Matches(css).Select(m => m.Value).ToList();
         var light = blocks.Aggregate(css, (rest, block) => rest.Replace(block, "", StringComparison.Ordinal));
-        var colours = Read(light);
+        var colors = Read(light);
         if (dark)
         {
             foreach (var (name, value) in blocks.SelectMany(Read))
-                colours[name] = value;
+                colors[name] = value;
         }
 
-        return colours;
+        return colors;
     }
 
     private static Dictionary<string, string> Read(string css) =>

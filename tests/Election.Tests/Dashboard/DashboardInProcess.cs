@@ -18,7 +18,7 @@ internal sealed class DashboardInProcess : IAsyncDisposable
     public HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(20) };
 
     /// <summary>The number of live update subscribers.</summary>
-    public int Looking => _app.Services.GetRequiredService<ElectionPage>().Get<LiveBoards>().Looking;
+    public int SubscriberCount => _app.Services.GetRequiredService<ElectionPage>().Get<LiveBoards>().SubscriberCount;
 
     /// <summary>Starts the page with the given environment variables (<c>NAME=value</c>).</summary>
     public static async Task<DashboardInProcess> StartAsync(string folder, IElectionStore? store = null, params string[] variables)
@@ -34,13 +34,13 @@ internal sealed class DashboardInProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until the page contains all the given strings, and returns its HTML.</summary>
-    public async Task<string> PageAsync(params string[] shown)
+    public async Task<string> PageAsync(params string[] expected)
     {
         var page = "";
         await Wait.UntilAsync(
-            async () => shown.All((page = await Http.GetStringAsync("/")).Contains),
-            $"the page shows {string.Join(", ", shown)}",
-            () => $"missing: {string.Join(", ", shown.Where(s => !page.Contains(s, StringComparison.Ordinal)))}");
+            async () => expected.All((page = await Http.GetStringAsync("/")).Contains),
+            $"the page shows {string.Join(", ", expected)}",
+            () => $"missing: {string.Join(", ", expected.Where(s => !page.Contains(s, StringComparison.Ordinal)))}");
         return page;
     }
 

@@ -15,18 +15,18 @@ public sealed class DashboardProcessTests
     public async Task Port_in_use_prints_one_line_that_names_the_setting_and_exits_with_code_1(string flags, string? variable, string source)
     {
         using var folder = new LockFolder();
-        using var taken = new TcpListener(IPAddress.Loopback, 0);
-        taken.Start();
-        var port = $"{((IPEndPoint)taken.LocalEndpoint).Port}";
-        var info = WorkerProcess.StartInfo("Dashboard", $"--lock-dir \"{folder.Path}\" {Given(flags)}");
+        using var occupied = new TcpListener(IPAddress.Loopback, 0);
+        occupied.Start();
+        var port = $"{((IPEndPoint)occupied.LocalEndpoint).Port}";
+        var info = WorkerProcess.StartInfo("Dashboard", $"--lock-dir \"{folder.Path}\" {WithPort(flags)}");
         // The output directory of the tests contains the logging configuration of the workers.
         info.WorkingDirectory = Path.GetTempPath();
-        await using var dashboard = new WorkerProcess(info, variable is null ? [] : [Given(variable)]);
-        Assert.Equal(1, await dashboard.EndAsync());
+        await using var dashboard = new WorkerProcess(info, variable is null ? [] : [WithPort(variable)]);
+        Assert.Equal(1, await dashboard.WaitForExitAsync());
         Assert.StartsWith($"{source}: cannot listen on http://127.0.0.1:{port}: ", Assert.Single(dashboard.Errors), StringComparison.Ordinal);
         Assert.Empty(dashboard.Output);
 
-        string Given(string text) => text.Replace("PORT", port, StringComparison.Ordinal);
+        string WithPort(string text) => text.Replace("PORT", port, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -38,7 +38,7 @@ public sealed class DashboardProcessTests
         var refused = new SocketException((int)error);
         Assert.Equal(
             $"--port: cannot listen on http://127.0.0.1:80: {refused.Message}; choose another port, or 0 for a free one",
-            ListenUrls.Refused("--port", "http://127.0.0.1:80", refused));
-        Assert.Null(ListenUrls.Refused("--port", "http://127.0.0.1:80", new InvalidOperationException("another reason")));
+            ListenUrls.DescribeBindFailure("--port", "http://127.0.0.1:80", refused));
+        Assert.Null(ListenUrls.DescribeBindFailure("--port", "http://127.0.0.1:80", new InvalidOperationException("another reason")));
     }
 }

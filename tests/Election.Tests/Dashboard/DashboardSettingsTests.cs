@@ -9,11 +9,11 @@ public sealed class DashboardSettingsTests
     private const string Hosts = "names, *.example.org, addresses or ranges such as 10.0.0.0/8, comma separated";
 
     [Theory]
-    [InlineData("--store memory", "--store is 'memory'; allowed in this version: redis, postgres, etcd, kubernetes, file, quorum")]
+    [InlineData("--store memory", "--store is 'memory'; allowed: redis, postgres, etcd, kubernetes, file, quorum")]
     [InlineData("--lock-name a,b/c", $"--lock-name is 'b/c'; allowed: {Names}")]
-    [InlineData("--lock-name", $"--lock-name has no value; allowed: {Names}")]
-    [InlineData("--port 65536", "--port is '65536'; allowed: 0 to 65535, 0 for any free one")]
-    [InlineData("--node-id a", "--node-id is no flag; allowed: --store --lock-name --lock-dir --port --urls --page-hosts --worker-hosts --peers --initial-leader --kubeconfig --namespace")]
+    [InlineData("--lock-name", $"--lock-name has no value; expected: {Names}")]
+    [InlineData("--port 65536", "--port is '65536'; allowed: 0 to 65535, where 0 selects a free port")]
+    [InlineData("--node-id a", "--node-id is not a known flag; allowed: --store --lock-name --lock-dir --port --urls --page-hosts --worker-hosts --peers --initial-leader --kubeconfig --namespace")]
     [InlineData("--worker-hosts 10.0.0.0/33", $"--worker-hosts is '10.0.0.0/33'; allowed: {Hosts}")]
     [InlineData("--worker-hosts a,,b", $"--worker-hosts is 'a,,b'; allowed: {Hosts}")]
     [InlineData("--page-hosts http://a", $"--page-hosts is 'http://a'; allowed: {Hosts}")]
@@ -29,7 +29,7 @@ public sealed class DashboardSettingsTests
     {
         var settings = Read("--lock-name a,b,a", (variable, value)).Settings!;
         Assert.Equal(kind, settings.Store.Kind);
-        Assert.Equal(place.Replace("DEFAULT", FileStore.DefaultFolder, StringComparison.Ordinal), settings.Store.Place);
+        Assert.Equal(place.Replace("DEFAULT", FileStore.DefaultFolder, StringComparison.Ordinal), settings.Store.Description);
         Assert.Equal(["a", "b"], settings.Elections);
         // The PORT variable is meant for a worker, so the page ignores it.
         Assert.Equal("http://127.0.0.1:0", settings.Urls);
@@ -46,7 +46,7 @@ public sealed class DashboardSettingsTests
 
     [Fact]
     public void Worker_token_that_is_invalid_in_an_HTTP_header_is_rejected() => Assert.Equal(
-        ["ELECTION_ADMIN_TOKEN begins or ends with a blank; allowed: blanks only within"],
+        ["ELECTION_ADMIN_TOKEN has leading or trailing whitespace; remove it"],
         Read("", ("DASHBOARD_ADMIN_TOKEN", " a page token of some length"), ("ELECTION_ADMIN_TOKEN", "a worker token of length ")).Problems);
 
     [Theory]

@@ -9,23 +9,23 @@ using AspireElection.Tests.Core;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the authorization, targets and results of failover tests that are started from the page.</summary>
-public sealed class DrillPageTests : PageFacts
+public sealed class DrillPageTests : PageTestBase
 {
-    private const string NoDrill = "Failover test results <span class=\"count\">";
+    private const string ResultsCaption = "Failover test results <span class=\"count\">";
 
     [Fact]
     public async Task Resign_hands_over_between_real_processes_and_is_listed_with_its_leaderless_time()
     {
         var first = StartWorker("n1");
-        await first.ListensAsync();
+        await first.WaitUntilListeningAsync();
         await Wait.UntilAsync(() => first.BecameLeader, "n1 becomes the leader");
-        await StartWorker("n2").ListensAsync();
+        await StartWorker("n2").WaitUntilListeningAsync();
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led", "Members <span class=\"count\">2</span>");
-        using var operatorOfAll = new Visitor(dashboard);
-        Assert.Equal(HttpStatusCode.OK, await operatorOfAll.OpenAsync(PageToken));
+        using var admin = new Visitor(dashboard);
+        Assert.Equal(HttpStatusCode.OK, await admin.OpenAsync(PageToken));
 
-        Assert.Equal(HttpStatusCode.SeeOther, (await operatorOfAll.SendAsync("resign")).Status);
+        Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("resign")).Status);
         var page = await dashboard.PageAsync("data-state=\"changed\"", "Healthy: n2 has led");
 
         var result = Regex.Match(page, "n2 became leader in term &#x2026;(\\d+)</td>");
@@ -40,11 +40,11 @@ public sealed class DrillPageTests : PageFacts
             () => first.Output.Any(l => l.EndsWith("reason=resigned", StringComparison.Ordinal)), "n1 prints that it resigned");
 
         // A selected member that is not the leader rejects the request.
-        var member = Regex.Match(await operatorOfAll.FormsAsync(), "<option value=\"(n1#[^\"]+)\"").Groups[1].Value;
-        Assert.Equal(HttpStatusCode.SeeOther, (await operatorOfAll.SendAsync("pause", member)).Status);
+        var member = Regex.Match(await admin.FormsAsync(), "<option value=\"(n1#[^\"]+)\"").Groups[1].Value;
+        Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("pause", member)).Status);
         await dashboard.PageAsync("data-drill=\"2\" data-state=\"refused\"", "rejected: the node is not the leader (409)", "Pause renewals, 5 s");
 
-        Assert.Equal(HttpStatusCode.SeeOther, (await operatorOfAll.SendAsync("run-job")).Status);
+        Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("run-job")).Status);
         await dashboard.PageAsync("data-drill=\"3\" data-state=\"obeyed\"", "Run now: stale-members", "n2 accepted the job", "Last runs of stale-members", "done on n2");
     }
 
@@ -54,8 +54,8 @@ public sealed class DrillPageTests : PageFacts
         var worker = await LeaderAsync("--node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led");
-        using var operatorOfAll = new Visitor(dashboard);
-        await operatorOfAll.OpenAsync(PageToken);
+        using var admin = new Visitor(dashboard);
+        await admin.OpenAsync(PageToken);
 
         using var stranger = new Visitor(dashboard);
         Assert.DoesNotContain("method=\"post\"", await dashboard.PageAsync(), StringComparison.Ordinal);
@@ -64,14 +64,14 @@ public sealed class DrillPageTests : PageFacts
             Assert.Equal(HttpStatusCode.Unauthorized, await stranger.OpenAsync(token));
         Assert.Equal(HttpStatusCode.Forbidden, (await stranger.SendAsync("resign", key: new string('0', 64))).Status);
 
-        Assert.Equal(HttpStatusCode.Forbidden, (await operatorOfAll.SendAsync("resign", key: "")).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await operatorOfAll.SendAsync("resign", key: operatorOfAll.Key[..^4] + "zzzz")).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await operatorOfAll.SendAsync("resign", host: "elsewhere.example")).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await operatorOfAll.SendAsync("explode")).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await operatorOfAll.SendAsync("resign", node: "n1#another life")).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, await operatorOfAll.Http.StatusAsync($"/admin?token={PageToken}", "elsewhere.example"));
+        Assert.Equal(HttpStatusCode.Forbidden, (await admin.SendAsync("resign", key: "")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await admin.SendAsync("resign", key: admin.Key[..^4] + "zzzz")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", host: "elsewhere.example")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("explode")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", node: "n1#another life")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, await admin.Http.StatusAsync($"/admin?token={PageToken}", "elsewhere.example"));
 
-        Assert.DoesNotContain(NoDrill, await dashboard.PageAsync("Healthy: n1 has led"), StringComparison.Ordinal);
+        Assert.DoesNotContain(ResultsCaption, await dashboard.PageAsync("Healthy: n1 has led"), StringComparison.Ordinal);
         Assert.True((await worker.ElectionAsync()).GetProperty("isLeader").GetBoolean());
     }
 
@@ -85,16 +85,16 @@ public sealed class DrillPageTests : PageFacts
         await visitor.OpenAsync(PageToken);
         var form = Visitor.Fields(await visitor.FormsAsync("24h"), "resign");
 
-        var answers = await Task.WhenAll(visitor.SendAsync(form), visitor.SendAsync(form));
-        Assert.All(answers, a => Assert.Equal((HttpStatusCode.SeeOther, "./?range=24h#drills"), (a.StatusCode, a.Headers.Location!.OriginalString)));
-        await dashboard.PageAsync(NoDrill + "1<", "data-drill=\"1\" data-state=\"changed\"");
+        var responses = await Task.WhenAll(visitor.SendAsync(form), visitor.SendAsync(form));
+        Assert.All(responses, a => Assert.Equal((HttpStatusCode.SeeOther, "./?range=24h#drills"), (a.StatusCode, a.Headers.Location!.OriginalString)));
+        await dashboard.PageAsync(ResultsCaption + "1<", "data-drill=\"1\" data-state=\"changed\"");
 
         // After the redirect, the page has a form with a new nonce.
         Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("resign")).Status);
-        await dashboard.PageAsync(NoDrill + "2<");
+        await dashboard.PageAsync(ResultsCaption + "2<");
         form["number"] = "";
-        using var numberless = await visitor.SendAsync(form);
-        Assert.Equal(HttpStatusCode.BadRequest, numberless.StatusCode);
+        using var withoutNonce = await visitor.SendAsync(form);
+        Assert.Equal(HttpStatusCode.BadRequest, withoutNonce.StatusCode);
     }
 
     [Fact]
@@ -142,8 +142,8 @@ public sealed class DrillPageTests : PageFacts
     {
         var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
-        using (var ahead = new HttpRequestMessage(HttpMethod.Get, $"/admin?token={PageToken}") { Headers = { { "Sec-Purpose", "prefetch;prerender" } } })
-        using (var unused = await visitor.Http.SendAsync(ahead))
+        using (var prefetch = new HttpRequestMessage(HttpMethod.Get, $"/admin?token={PageToken}") { Headers = { { "Sec-Purpose", "prefetch;prerender" } } })
+        using (var unused = await visitor.Http.SendAsync(prefetch))
             Assert.Equal(HttpStatusCode.ServiceUnavailable, unused.StatusCode);
         Assert.Equal(HttpStatusCode.OK, await visitor.OpenAsync(PageToken));
         Assert.Matches("^[0-9a-f]{64}$", visitor.Key);
@@ -153,8 +153,8 @@ public sealed class DrillPageTests : PageFacts
         Assert.Equal(HttpStatusCode.Unauthorized, await late.OpenAsync(PageToken));
 
         using var form = new FormUrlEncodedContent([new("key", visitor.Key)]);
-        using var made = await visitor.Http.PostAsync("/admin", form);
-        var link = Regex.Match(await made.Content.ReadAsStringAsync(), "<code>http://127.0.0.1:[0-9]+/admin\\?token=([0-9a-f]+)</code>").Groups[1].Value;
+        using var created = await visitor.Http.PostAsync("/admin", form);
+        var link = Regex.Match(await created.Content.ReadAsStringAsync(), "<code>http://127.0.0.1:[0-9]+/admin\\?token=([0-9a-f]+)</code>").Groups[1].Value;
         Assert.Equal([HttpStatusCode.OK, HttpStatusCode.Unauthorized], [await late.OpenAsync(link), await late.OpenAsync(link)]);
         using var none = new FormUrlEncodedContent([new("key", "")]);
         using var refused = await visitor.Http.PostAsync("/admin", none);
@@ -169,11 +169,11 @@ public sealed class DrillPageTests : PageFacts
     [InlineData(null, null, "<code>DASHBOARD_ADMIN_TOKEN and ELECTION_ADMIN_TOKEN</code>")]
     [InlineData(PageToken, null, "without <code>ELECTION_ADMIN_TOKEN</code>")]
     [InlineData(null, WorkersToken, "without <code>DASHBOARD_ADMIN_TOKEN</code>")]
-    public async Task Page_names_the_missing_token_variables(string? page, string? workers, string told)
+    public async Task Page_names_the_missing_token_variables(string? page, string? workers, string expected)
     {
         var dashboard = await DashboardAsync(null, $"DASHBOARD_ADMIN_TOKEN={page}", $"ELECTION_ADMIN_TOKEN={workers}");
         using var visitor = new Visitor(dashboard);
-        Assert.Contains(told, await dashboard.PageAsync(), StringComparison.Ordinal);
+        Assert.Contains(expected, await dashboard.PageAsync(), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NotFound, await visitor.OpenAsync(page ?? ""));
         Assert.Equal(HttpStatusCode.Forbidden, (await visitor.SendAsync("resign")).Status);
     }
@@ -181,20 +181,20 @@ public sealed class DrillPageTests : PageFacts
     [Fact]
     public async Task Tokens_appear_in_neither_the_page_nor_traces()
     {
-        var told = new ConcurrentQueue<string>();
-        using var listener = Spans.Listen(span => told.Enqueue($"{span.DisplayName} {string.Join(' ', span.TagObjects)}"), "Microsoft.AspNetCore", "System.Net.Http");
+        var captured = new ConcurrentQueue<string>();
+        using var listener = Spans.Listen(span => captured.Enqueue($"{span.DisplayName} {string.Join(' ', span.TagObjects)}"), "Microsoft.AspNetCore", "System.Net.Http");
         await LeaderAsync("--node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led");
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
         await visitor.SendAsync("pause");
-        told.Enqueue(await visitor.FormsAsync());
+        captured.Enqueue(await visitor.FormsAsync());
 
-        Assert.Contains(told, t => t.Contains("/admin", StringComparison.Ordinal));
-        Assert.DoesNotContain(told, Shows);
+        Assert.Contains(captured, t => t.Contains("/admin", StringComparison.Ordinal));
+        Assert.DoesNotContain(captured, ContainsToken);
 
-        static bool Shows(string text) => new[] { PageToken, WorkersToken }.Any(token =>
+        static bool ContainsToken(string text) => new[] { PageToken, WorkersToken }.Any(token =>
             text.Contains(token, StringComparison.Ordinal) || text.Contains(Uri.EscapeDataString(token), StringComparison.Ordinal));
     }
 
@@ -217,16 +217,16 @@ public sealed class DrillPageTests : PageFacts
         // macOS drops connection attempts to a bound socket that does not listen, instead of refusing them.
         if (OperatingSystem.IsMacOS())
             closed.Close();
-        using var away = new AnsweringPort(_ => "");
+        using var remote = new StubHttpServer(_ => "");
         await JoinAsync("gone", $"http://{closedEndpoint}");
-        await JoinAsync("away", away.ForeignAddress);
+        await JoinAsync("away", remote.NonLoopbackAddress);
         await JoinAsync("other", $"http://127.0.0.1:{port}");
         await dashboard.PageAsync(">gone</th>", ">away</th>", ">other</th>");
         foreach (var node in new[] { "gone", "away", "other" })
             Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("resign", node: $"{node}#1")).Status);
         await dashboard.PageAsync(
             $"not sent: {closedEndpoint} refused the connection",
-            $"not sent: the address {away.ForeignAddress} is not a loopback address",
+            $"not sent: the address {remote.NonLoopbackAddress} is not a loopback address",
             $"not sent: a different node responded at 127.0.0.1:{port}");
     }
 
@@ -244,5 +244,5 @@ public sealed class DrillPageTests : PageFacts
     [InlineData("ftp://127.0.0.1:5081", false)]
     [InlineData("127.0.0.1:5081", false)]
     [InlineData(null, false)]
-    public void Drills_are_sent_only_to_loopback_base_URLs(string? address, bool asked) => Assert.Equal(asked, NodeClient.Place(address) is not null);
+    public void Drills_are_sent_only_to_loopback_base_URLs(string? address, bool allowed) => Assert.Equal(allowed, NodeClient.DrillUrl(address) is not null);
 }

@@ -5,7 +5,7 @@ using AspireElection.Timing;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the jobs table of the page.</summary>
-public sealed class JobsPageTests : PageFacts
+public sealed class JobsPageTests : PageTestBase
 {
     [Fact]
     public async Task Jobs_are_shown_with_duration_progress_next_run_and_the_full_error()

@@ -11,11 +11,11 @@ public sealed class LaneTests
     [Fact]
     public void Gap_narrower_than_a_pixel_is_drawn_with_its_duration()
     {
-        var lane = Of(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 12, previous: 5, before: "n1")), TimelineRange.Day);
+        var lane = CreateLane(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 12, previous: 5, before: "n1")), TimelineRange.Day);
         var gap = Assert.Single(lane.Gaps);
         Assert.Equal(TimeSpan.FromMilliseconds(12), gap.Length);
         Assert.True(gap.Width > 0.1);
-        Within(lane);
+        AssertInBounds(lane);
     }
 
     [Fact]
@@ -25,14 +25,14 @@ public sealed class LaneTests
         {
             At = FixedClock.At("14:00") + TimeSpan.FromSeconds(i),
         }).ToArray();
-        var lane = Of(Led("n2", 200, "14:03:20", history), TimelineRange.Day);
+        var lane = CreateLane(Led("n2", 200, "14:03:20", history), TimelineRange.Day);
         Assert.True(lane.Gaps.Count < 10, $"{lane.Gaps.Count} gaps were drawn.");
         Assert.Equal(200, lane.Gaps.Sum(g => g.Count));
         Assert.Equal(2400, lane.Gaps.Sum(g => g.Length.TotalMilliseconds), 3);
-        Within(lane);
+        AssertInBounds(lane);
 
-        var share = Assert.Single(Share.Of(lane), s => s.Kind == StretchKind.Leaderless);
-        Assert.Equal((200, 2400.0), (share.Count, Math.Round(share.Length.TotalMilliseconds, 3)));
+        var entry = Assert.Single(LegendEntry.Create(lane), s => s.Kind == SegmentKind.Leaderless);
+        Assert.Equal((200, 2400.0), (entry.Count, Math.Round(entry.Length.TotalMilliseconds, 3)));
     }
 
     [Fact]
@@ -42,38 +42,38 @@ public sealed class LaneTests
         {
             At = FixedClock.Now - TimeSpan.FromMinutes(3.5 * (Transition.Kept - i) + 1),
         }).ToArray();
-        var lane = Of(Led("n1", Transition.Kept, "14:09", history), TimelineRange.Day);
+        var lane = CreateLane(Led("n1", Transition.Kept, "14:09", history), TimelineRange.Day);
         Assert.InRange(lane.Boxes.Count + lane.Gaps.Count, 100, 900);
-        Within(lane);
+        AssertInBounds(lane);
     }
 
     [Fact]
     public void Segments_are_clipped_at_both_edges_of_the_lane()
     {
         var snapshot = Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"));
-        var lane = Lane.Of(Course.Of(snapshot, new FixedClock()), FixedClock.At("14:02"), FixedClock.At("14:04"), TimelineRange.Minute);
-        Assert.Equal(["n1", "n2"], lane.Boxes.Select(b => b.Stretch.Node));
+        var lane = Lane.Create(LeadershipTimeline.Build(snapshot, new FixedClock()), FixedClock.At("14:02"), FixedClock.At("14:04"), TimelineRange.Minute);
+        Assert.Equal(["n1", "n2"], lane.Boxes.Select(b => b.Segment.Node));
         Assert.Equal((0.0, 50.0), (lane.Boxes[0].Left, Math.Round(lane.Boxes[0].Left + lane.Boxes[0].Width + lane.Gaps[0].Width, 6)));
-        Assert.Equal(FixedClock.At("14:04"), lane.Stretches[^1].To);
+        Assert.Equal(FixedClock.At("14:04"), lane.Segments[^1].To);
     }
 
     [Fact]
     public void Leader_elected_at_the_current_instant_is_drawn_inside_the_lane()
     {
-        var lane = Of(Led("n2", 6, "14:30", Change(6, "n2", "14:30", 500)), TimelineRange.Minute);
-        Assert.Equal("n2", lane.Boxes[^1].Stretch.Node);
-        Within(lane);
+        var lane = CreateLane(Led("n2", 6, "14:30", Change(6, "n2", "14:30", 500)), TimelineRange.Minute);
+        Assert.Equal("n2", lane.Boxes[^1].Segment.Node);
+        AssertInBounds(lane);
     }
 
     [Fact]
     public void Gap_labels_do_not_overlap()
     {
         var gaps = Enumerable.Range(0, 40).Select(i => new LaneBox(
-            i * 2.5, 0.2, new Stretch(StretchKind.Leaderless, FixedClock.Now, FixedClock.Now), 1, TimeSpan.Zero)).ToList();
-        var row = LaneLabels.InARow(gaps, _ => "12 ms");
-        foreach (var (room, width) in new[] { (Room.Always, 270.0), (Room.Wide, 760.0) })
+            i * 2.5, 0.2, new TimelineSegment(SegmentKind.Leaderless, FixedClock.Now, FixedClock.Now), 1, TimeSpan.Zero)).ToList();
+        var row = LaneLabels.LayOutRow(gaps, _ => "12 ms");
+        foreach (var (fit, width) in new[] { (LabelFit.Always, 270.0), (LabelFit.Wide, 760.0) })
         {
-            var shown = row.Where(r => r.Room >= room).Select(r => r.Box.Left / 100 * width).Order().ToList();
+            var shown = row.Where(r => r.Fit >= fit).Select(r => r.Box.Left / 100 * width).Order().ToList();
             Assert.InRange(shown.Count, 4, 25);
             Assert.All(shown.Zip(shown.Skip(1)), pair => Assert.True(pair.Second - pair.First > 30));
         }
@@ -84,16 +84,16 @@ public sealed class LaneTests
     [Fact]
     public void Node_color_does_not_depend_on_the_current_leader()
     {
-        var one = new NodeColours(Led("n1", 5, "14:01", Change(5, "n1", "14:01"), Change(6, "n2", "14:02")));
-        var other = new NodeColours(Led("n2", 6, "14:01", Change(5, "n1", "14:01"), Change(6, "n2", "14:02")));
-        Assert.Equal((one.Of("n1"), one.Of("n2")), (other.Of("n1"), other.Of("n2")));
-        Assert.NotEqual(one.Of("n1"), one.Of("n2"));
-        Assert.Equal("n0", one.Of("unknown-node"));
+        var one = new NodeColors(Led("n1", 5, "14:01", Change(5, "n1", "14:01"), Change(6, "n2", "14:02")));
+        var other = new NodeColors(Led("n2", 6, "14:01", Change(5, "n1", "14:01"), Change(6, "n2", "14:02")));
+        Assert.Equal((one.ClassOf("n1"), one.ClassOf("n2")), (other.ClassOf("n1"), other.ClassOf("n2")));
+        Assert.NotEqual(one.ClassOf("n1"), one.ClassOf("n2"));
+        Assert.Equal("n0", one.ClassOf("unknown-node"));
     }
 
-    private static Lane Of(ElectionPicture snapshot, TimelineRange range) =>
-        Lane.Of(Course.Of(snapshot, new FixedClock()), FixedClock.Now - range.Length, FixedClock.Now, range);
+    private static Lane CreateLane(MonitorSnapshot snapshot, TimelineRange range) =>
+        Lane.Create(LeadershipTimeline.Build(snapshot, new FixedClock()), FixedClock.Now - range.Length, FixedClock.Now, range);
 
-    private static void Within(Lane lane) =>
+    private static void AssertInBounds(Lane lane) =>
         Assert.All(lane.Boxes.Concat(lane.Gaps), b => Assert.True(b is { Left: >= 0, Width: > 0 } && b.Left + b.Width < 100.0001, $"{b}"));
 }

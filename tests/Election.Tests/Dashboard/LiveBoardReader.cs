@@ -5,9 +5,9 @@ using AspireElection.Dashboard.Live;
 namespace AspireElection.Dashboard;
 
 /// <summary>Reads live updates as the page's script does: a full rendering first, then patches.</summary>
-internal sealed class LiveBoardReader(Stream live, CancellationToken limit) : IAsyncDisposable
+internal sealed class LiveBoardReader(Stream live, CancellationToken cancellationToken) : IAsyncDisposable
 {
-    private readonly IAsyncEnumerator<SseItem<string>> _events = SseParser.Create(live).EnumerateAsync(limit).GetAsyncEnumerator(limit);
+    private readonly IAsyncEnumerator<SseItem<string>> _events = SseParser.Create(live).EnumerateAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
     private List<string> _parts = [];
 
     /// <summary>The length of each event, in characters. The first event is the full page.</summary>
@@ -19,15 +19,15 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken limit) : IA
         var (kind, data) = (_events.Current.EventType, _events.Current.Data);
         Lengths.Add(data.Length);
         if (kind == "board")
-            _parts = [.. Patch.PartsOf(data)];
+            _parts = [.. Patch.Split(data)];
         else
-            Patched(_parts, data);
+            ApplyPatch(_parts, data);
         return string.Concat(_parts);
     }
 
-    public async Task UntilAsync(string shown)
+    public async Task UntilAsync(string expected)
     {
-        while (!(await NextAsync(shown)).Contains(shown, StringComparison.Ordinal))
+        while (!(await NextAsync(expected)).Contains(expected, StringComparison.Ordinal))
         {
             // Keep reading until a rendering contains the text.
         }
@@ -35,7 +35,7 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken limit) : IA
 
     public ValueTask DisposeAsync() => _events.DisposeAsync();
 
-    public static List<string> Patched(List<string> parts, string changes)
+    public static List<string> ApplyPatch(List<string> parts, string changes)
     {
         foreach (var change in JsonDocument.Parse(changes).RootElement.EnumerateArray().Reverse())
         {

@@ -4,18 +4,18 @@ using AspireElection.Dashboard.Nodes;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the details that the page queries from the nodes, and its links to the Aspire dashboard.</summary>
-public sealed class NodesTests : PageFacts
+public sealed class NodesTests : PageTestBase
 {
     [Fact]
     public async Task Members_show_version_and_store_latency_or_the_reason_why_they_are_unavailable()
     {
         // The page is complete only after a heartbeat, which the worker sends once per lease duration.
         var worker = await LeaderAsync("--node-id n1 --lease-duration 3s --node-timeout 10m");
-        using var liar = new AnsweringPort(_ => AnsweringPort.Http($"302 Found\r\nLocation: {worker.Http.BaseAddress}election"));
-        using var flood = new AnsweringPort(_ => AnsweringPort.Http("200 OK", $"[{new string(' ', 299_998)}]"));
-        await JoinAsync("liar", liar.Address);
-        await JoinAsync("flood", flood.Address);
-        await JoinAsync("far", liar.ForeignAddress);
+        using var redirecting = new StubHttpServer(_ => StubHttpServer.Http($"302 Found\r\nLocation: {worker.Http.BaseAddress}election"));
+        using var oversized = new StubHttpServer(_ => StubHttpServer.Http("200 OK", $"[{new string(' ', 299_998)}]"));
+        await JoinAsync("liar", redirecting.Address);
+        await JoinAsync("flood", oversized.Address);
+        await JoinAsync("far", redirecting.NonLoopbackAddress);
         await JoinAsync("mute");
         // A previous incarnation of n1, whose port now belongs to the running worker.
         await JoinAsync("n1", $"{worker.Http.BaseAddress}");
@@ -23,7 +23,7 @@ public sealed class NodesTests : PageFacts
         var dashboard = await DashboardAsync();
         var version = Regex.Escape((await worker.ElectionAsync()).GetProperty("version").GetString()!);
         // On a busy machine a query can time out, so wait for a later one to succeed.
-        string[] wanted =
+        string[] expected =
         [
             "data-fact=\"round-trip\"[^>]*>store latency (under )?[\\d.]+ m?s</span>", $"data-fact=\"version\">{version}</span>",
             "(?s)(title=\"The node could not be queried\">(store latency )?&#x2014;</span>.*){4}",
@@ -33,8 +33,8 @@ public sealed class NodesTests : PageFacts
             "<span class=\"visually-hidden\">\\(The node could not be queried\\)</span>", "<span class=\"visually-hidden\">\\(This node has no address\\)</span>",
         ];
         await Wait.UntilAsync(
-            async () => await dashboard.PageAsync() is var page && wanted.All(w => Regex.IsMatch(page, w)) && Regex.Count(page, $">{version}</span>") == 1,
-            string.Join(", ", wanted),
+            async () => await dashboard.PageAsync() is var page && expected.All(w => Regex.IsMatch(page, w)) && Regex.Count(page, $">{version}</span>") == 1,
+            string.Join(", ", expected),
             within: TimeSpan.FromMinutes(1));
     }
 

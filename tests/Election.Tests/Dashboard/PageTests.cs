@@ -8,7 +8,7 @@ using AspireElection.Workers;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the HTML of the election page without a browser.</summary>
-public sealed class PageTests : PageFacts
+public sealed class PageTests : PageTestBase
 {
     [Fact]
     public async Task Page_shows_the_leader_term_members_and_jobs()
@@ -37,14 +37,14 @@ public sealed class PageTests : PageFacts
         var dashboard = await DashboardAsync(store);
         await dashboard.PageAsync("n1 has led leader-election-demo since");
 
-        store.Away = new StoreUnavailableException("The store is not reachable; start it.");
+        store.Failure = new StoreUnavailableException("The store is not reachable; start it.");
         var page = await dashboard.PageAsync("The leader of leader-election-demo is unknown", "The store is not reachable; start it.");
         Assert.Contains("Showing the last known state, from ", page, StringComparison.Ordinal);
         Assert.Contains("<span class=\"name\">n1</span>", page, StringComparison.Ordinal);
         Assert.Contains($"<span class=\"value number\"><span class=\"term\" title=\"{term.Token}\"", page, StringComparison.Ordinal);
         Assert.Contains("unknown while the store is unavailable", page, StringComparison.Ordinal);
 
-        store.Away = null;
+        store.Failure = null;
         await dashboard.PageAsync("Healthy: n1 has led");
     }
 
@@ -72,22 +72,22 @@ public sealed class PageTests : PageFacts
     public async Task Live_page_shows_a_new_leader_within_a_second()
     {
         var dashboard = await DashboardAsync();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        await using var live = await dashboard.Http.GetStreamAsync("/live", limit.Token);
-        await using var boards = new LiveBoardReader(live, limit.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        await using var live = await dashboard.Http.GetStreamAsync("/live", timeout.Token);
+        await using var boards = new LiveBoardReader(live, timeout.Token);
         await boards.UntilAsync("No workers have joined");
 
         // Other tests share the machine. One fast update out of three proves that updates do not wait for a timer.
-        var took = new List<TimeSpan>();
+        var delays = new List<TimeSpan>();
         foreach (var node in new[] { "n1", "n2", "n3" })
         {
             var term = await LeadAsync(Files, node);
             var watch = Stopwatch.StartNew();
             await boards.UntilAsync($"{node} has led leader-election-demo since");
-            took.Add(watch.Elapsed);
-            await Files.ReleaseAsync(term, limit.Token);
+            delays.Add(watch.Elapsed);
+            await Files.ReleaseAsync(term, timeout.Token);
         }
 
-        Assert.True(took.Min() < TimeSpan.FromSeconds(1), $"The changes were shown after {string.Join(", ", took)}.");
+        Assert.True(delays.Min() < TimeSpan.FromSeconds(1), $"The changes were shown after {string.Join(", ", delays)}.");
     }
 }

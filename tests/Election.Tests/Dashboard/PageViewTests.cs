@@ -19,7 +19,7 @@ public sealed class PageViewTests
     public void At_parameter_accepts_the_common_time_formats(string query, string? at)
     {
         var view = Read(query);
-        Assert.Null(view.Problem);
+        Assert.Null(view.Error);
         Assert.Equal(at, view.At?.ToString("yyyy-MM-dd'T'HH:mm:ss.fff", System.Globalization.CultureInfo.InvariantCulture));
     }
 
@@ -35,15 +35,15 @@ public sealed class PageViewTests
     {
         var view = Read(query);
         Assert.Null(view.At);
-        Assert.Contains(line, view.Problem, StringComparison.Ordinal);
-        Assert.DoesNotContain('\n', view.Problem!);
+        Assert.Contains(line, view.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', view.Error!);
     }
 
     [Fact]
     public void Link_to_a_transition_rounds_its_time_up()
     {
         var at = FixedClock.At("14:03:22") + TimeSpan.FromTicks(1);
-        var link = PageLinks.Still(at, "a", Timeline.TimelineRange.Day);
+        var link = PageLinks.AtTime(at, "a", Timeline.TimelineRange.Day);
         Assert.Equal("./?at=2026-11-21T14:03:22.001Z&election=a&range=24h", link);
         Assert.True(Read(link[2..]).At >= at);
     }

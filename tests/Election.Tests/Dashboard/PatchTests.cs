@@ -15,8 +15,8 @@ public sealed class PatchTests
             var old = Lines(random.Next(60));
             // The next rendering is mostly the same as the previous one.
             var next = old.SelectMany(l => random.Next(12) switch { 0 => [], 1 => [l, Line()], 2 => [Line()], _ => (string[])[l] }).ToArray();
-            Assert.Equal(next, Made(old, next));
-            Assert.Equal(old, Made(next, old));
+            Assert.Equal(next, RoundTrip(old, next));
+            Assert.Equal(old, RoundTrip(next, old));
         }
 
         string[] Lines(int count) => [.. Enumerable.Range(0, count).Select(_ => Line())];
@@ -33,5 +33,5 @@ public sealed class PatchTests
         Assert.InRange(Patch.Between(old, [.. old[1..], "new"]).Length, 1, 60);
     }
 
-    private static List<string> Made(string[] old, string[] next) => LiveBoardReader.Patched([.. old], Patch.Between(old, next));
+    private static List<string> RoundTrip(string[] old, string[] next) => LiveBoardReader.ApplyPatch([.. old], Patch.Between(old, next));
 }

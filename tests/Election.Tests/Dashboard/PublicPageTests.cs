@@ -4,9 +4,9 @@ using AspireElection.Dashboard.Nodes;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests a page that other machines can reach.</summary>
-public sealed class PublicPageTests : PageFacts
+public sealed class PublicPageTests : PageTestBase
 {
-    private const string Open = "ASPNETCORE_HTTP_PORTS=0";
+    private const string AllInterfaces = "ASPNETCORE_HTTP_PORTS=0";
 
     [Fact]
     public async Task Public_page_has_no_failover_tests_and_queries_no_workers()
@@ -42,10 +42,10 @@ public sealed class PublicPageTests : PageFacts
     [InlineData("elsewhere.example.org", false)]
     [InlineData("10.0.0.7.example.org", false)]
     [InlineData("", false)]
-    public async Task Public_page_accepts_IP_addresses_and_the_configured_host_names(string host, bool known)
+    public async Task Public_page_accepts_IP_addresses_and_the_configured_host_names(string host, bool accepted)
     {
         var dashboard = await StartAsync("DASHBOARD_HOSTS=elections.example.org,*.inner.example");
-        Assert.Equal(known ? HttpStatusCode.OK : HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/health", host));
+        Assert.Equal(accepted ? HttpStatusCode.OK : HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/health", host));
     }
 
     [Theory]
@@ -60,16 +60,16 @@ public sealed class PublicPageTests : PageFacts
     [InlineData("http://127.0.0.1:8080", false)]
     [InlineData("http://10.1.2.3:8080/elsewhere", false)]
     [InlineData("http://worker-1@127.0.0.1:8080", false)]
-    public void Allowed_worker_hosts_match_names_addresses_and_ranges(string address, bool asked)
+    public void Allowed_worker_hosts_match_names_addresses_and_ranges(string address, bool allowed)
     {
         var settings = DashboardSettings.Read(
             ["--worker-hosts", "10.0.0.0/8,fd00::7,worker-1,*.workers.example", "--urls", "http://*:8080"], _ => null, [])!;
-        Assert.Equal(asked, NodeClient.Place(address, settings.ToPage()) is not null);
+        Assert.Equal(allowed, NodeClient.QueryUrl(address, settings.ToPageSettings()) is not null);
     }
 
     private async Task<DashboardInProcess> StartAsync(params string[] variables)
     {
-        var dashboard = await DashboardAsync(null, [Open, .. variables]);
+        var dashboard = await DashboardAsync(null, [AllInterfaces, .. variables]);
         // The page listens on all interfaces, and the test connects through loopback.
         dashboard.Http.BaseAddress = new Uri($"http://127.0.0.1:{dashboard.Http.BaseAddress!.Port}");
         return dashboard;

@@ -5,13 +5,13 @@ namespace AspireElection.Dashboard;
 
 /// <summary>Runs all faults in sequence against real worker processes.</summary>
 [FullTier]
-public sealed class ScorecardTests : PageFacts
+public sealed class ScorecardTests : PageTestBase
 {
     [Fact]
     public async Task Running_all_tests_produces_a_scorecard_row_for_each_fault()
     {
         // The faults last 5 seconds and must outlast the lease.
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(i => StartWorker($"n{i}", lease: "2500ms").ListensAsync()));
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(i => StartWorker($"n{i}", leaseDuration: "2500ms").WaitUntilListeningAsync()));
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Members <span class=\"count\">3</span>", "has led");
         using (var none = await dashboard.Http.GetAsync(new Uri("/scorecard.md", UriKind.Relative)))

@@ -6,13 +6,13 @@ namespace AspireElection.Dashboard;
 /// <summary>Creates election snapshots and transitions for the time of <see cref="FixedClock"/>.</summary>
 internal static class Snapshots
 {
-    public static ElectionPicture Led(string node, long term, string since, params Transition[] history) => new("e", "memory")
+    public static MonitorSnapshot Led(string node, long term, string since, params Transition[] history) => new("e", "memory")
     {
         Leader = new Leader(node, "1", null, term, FixedClock.At(since)),
         LeaseEndsAt = TimeSpan.TicksPerHour + TimeSpan.TicksPerSecond,
-        LeaseLength = TimeSpan.FromSeconds(1),
+        LeaseDuration = TimeSpan.FromSeconds(1),
         History = history,
-        HeardAt = FixedClock.Now,
+        LastResponseAt = FixedClock.Now,
         IsComplete = true,
     };
 

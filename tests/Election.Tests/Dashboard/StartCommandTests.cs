@@ -22,10 +22,10 @@ public sealed class StartCommandTests
         var settings = DashboardSettings.Read(
             flags.Split(' ', StringSplitOptions.RemoveEmptyEntries), name => name == environment[0] ? environment[1] : null, problems);
         Assert.Empty(problems);
-        var told = StartCommand.Of(settings!, settings!.Elections[0]);
-        Assert.Equal(Prefix + command, told);
+        var actual = StartCommand.For(settings!, settings!.Elections[0]);
+        Assert.Equal(Prefix + command, actual);
 
-        var words = told[Prefix.Length..].Split('#')[0].Replace("'\\''", "\u0001", StringComparison.Ordinal).Replace("'", "", StringComparison.Ordinal)
+        var words = actual[Prefix.Length..].Split('#')[0].Replace("'\\''", "\u0001", StringComparison.Ordinal).Replace("'", "", StringComparison.Ordinal)
             .Replace('\u0001', '\'').Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Empty(SettingsReader.Read(words, name => name == environment[0] ? environment[1] : null, _ => null).Problems);
     }

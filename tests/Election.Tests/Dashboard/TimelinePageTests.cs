@@ -5,12 +5,12 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the timeline, the view of a past time and the incident export against a real store.</summary>
-public sealed class TimelinePageTests : PageFacts
+public sealed class TimelinePageTests : PageTestBase
 {
     [Fact]
     public async Task Timeline_shows_transitions_gaps_and_the_last_failover_and_survives_a_page_restart()
     {
-        var (_, second) = await HandOverAsync(Files);
+        var (_, second) = await RecordHandoverAsync(Files);
         for (var run = 0; run < 2; run++)
         {
             await using var dashboard = await DashboardInProcess.StartAsync(Folder);
@@ -28,7 +28,7 @@ public sealed class TimelinePageTests : PageFacts
     [Fact]
     public async Task Default_timeline_fits_the_history_and_an_explicit_range_keeps_its_full_length()
     {
-        await HandOverAsync(Memory);
+        await RecordHandoverAsync(Memory);
         var dashboard = await DashboardAsync(Memory);
 
         var fitted = await dashboard.PageAsync("node-1 resigned; node-2 took over after 12 ms");
@@ -47,15 +47,15 @@ public sealed class TimelinePageTests : PageFacts
         await dashboard.PageAsync("No workers have joined");
         foreach (var (range, node) in new[] { ("1m", "n1"), ("15m", "n2"), ("24h", "n3"), ("auto", "n4") })
         {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-            await using var live = await dashboard.Http.GetStreamAsync($"/live?range={range}", limit.Token);
-            await using var boards = new LiveBoardReader(live, limit.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+            await using var live = await dashboard.Http.GetStreamAsync($"/live?range={range}", timeout.Token);
+            await using var boards = new LiveBoardReader(live, timeout.Token);
             var term = await LeadAsync(Memory, node);
             await boards.UntilAsync($"<title>{node} led in term {term.Token}");
             // A leader records its transition after it acquires the lease.
             await WriteAsync(Memory, term, new Transition { Term = term.Token, Node = node, At = DateTimeOffset.UtcNow, Reason = "expired", PreviousNode = "gone", LeaderlessMs = 40 });
             await boards.UntilAsync($"gone stopped renewing its lease; {node} took over after 40 ms");
-            await Memory.ReleaseAsync(term, limit.Token);
+            await Memory.ReleaseAsync(term, timeout.Token);
             await boards.UntilAsync("no leader since");
         }
 
@@ -65,19 +65,19 @@ public sealed class TimelinePageTests : PageFacts
     [Fact]
     public async Task At_parameter_shows_the_state_at_a_past_time()
     {
-        var (first, second) = await HandOverAsync(Memory);
+        var (first, second) = await RecordHandoverAsync(Memory);
         var dashboard = await DashboardAsync(Memory);
         await dashboard.PageAsync("node-1 resigned; node-2 took over after 12 ms");
 
         var history = await Transition.ReadAllAsync(Memory, Election, CancellationToken.None);
-        var then = await dashboard.Http.GetStringAsync(Path(history[0].At.AddSeconds(20)));
-        Assert.Contains($"node-1 had led {Election} in term &#x2026;{first.Token % 10_000:0000} since", then, StringComparison.Ordinal);
-        Assert.Contains("Then there was no leader for 12 ms: node-1 resigned.", then, StringComparison.Ordinal);
-        Assert.Contains("<a href=\"./?range=1m\">Back to live view</a>", then, StringComparison.Ordinal);
-        Assert.Contains("data-historical=\"true\"", then, StringComparison.Ordinal);
-        Assert.Contains("class=\"at\"", then, StringComparison.Ordinal);
+        var historical = await dashboard.Http.GetStringAsync(Path(history[0].At.AddSeconds(20)));
+        Assert.Contains($"node-1 had led {Election} in term &#x2026;{first.Token % 10_000:0000} since", historical, StringComparison.Ordinal);
+        Assert.Contains("Then there was no leader for 12 ms: node-1 resigned.", historical, StringComparison.Ordinal);
+        Assert.Contains("<a href=\"./?range=1m\">Back to live view</a>", historical, StringComparison.Ordinal);
+        Assert.Contains("data-historical=\"true\"", historical, StringComparison.Ordinal);
+        Assert.Contains("class=\"at\"", historical, StringComparison.Ordinal);
         // The link of a list entry opens the term that the entry describes.
-        var link = then.Split("class=\"when\" href=\"")[1].Split('"')[0].Replace("&amp;", "&", StringComparison.Ordinal);
+        var link = historical.Split("class=\"when\" href=\"")[1].Split('"')[0].Replace("&amp;", "&", StringComparison.Ordinal);
         Assert.Contains($"node-2 had led {Election} in term &#x2026;{second.Token % 10_000:0000}", await dashboard.Http.GetStringAsync(new Uri(link, UriKind.Relative)), StringComparison.Ordinal);
         Assert.Contains("is unknown", await dashboard.Http.GetStringAsync(Path(history[0].At.AddDays(-1))), StringComparison.Ordinal);
 
@@ -94,12 +94,12 @@ public sealed class TimelinePageTests : PageFacts
     public async Task Incident_export_returns_three_lines_of_Markdown()
     {
         var dashboard = await DashboardAsync(Memory);
-        using (var none = await AskAsync(""))
+        using (var none = await GetIncidentAsync(""))
             Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
-        var (first, second) = await HandOverAsync(Memory);
+        var (first, second) = await RecordHandoverAsync(Memory);
         await dashboard.PageAsync("node-1 resigned; node-2 took over after 12 ms");
 
-        using var last = await AskAsync($"?election={Election}");
+        using var last = await GetIncidentAsync($"?election={Election}");
         Assert.Equal("text/markdown; charset=utf-8", last.Content.Headers.ContentType!.ToString());
         Assert.True(last.Headers.CacheControl!.NoStore);
         var lines = (await last.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -108,17 +108,17 @@ public sealed class TimelinePageTests : PageFacts
         Assert.StartsWith("No leader for **12 ms**; reason: resigned", lines[1], StringComparison.Ordinal);
         Assert.Contains($"node-2 has led in term {second.Token} since", lines[2], StringComparison.Ordinal);
 
-        using var named = await AskAsync($"?election={Election}&term={first.Token}");
+        using var named = await GetIncidentAsync($"?election={Election}&term={first.Token}");
         Assert.Contains("**node-1** became leader", await named.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         foreach (var (query, status) in new[]
             { ("?term=1", HttpStatusCode.NotFound), ("?term=-1", HttpStatusCode.BadRequest), ("?term=x", HttpStatusCode.BadRequest), ("?election=x", HttpStatusCode.NotFound) })
         {
-            using var refused = await AskAsync(query);
+            using var refused = await GetIncidentAsync(query);
             Assert.Equal(status, refused.StatusCode);
             Assert.DoesNotContain('\n', await refused.Content.ReadAsStringAsync());
         }
 
-        Task<HttpResponseMessage> AskAsync(string query) => dashboard.Http.GetAsync(new Uri($"/incident.md{query}", UriKind.Relative));
+        Task<HttpResponseMessage> GetIncidentAsync(string query) => dashboard.Http.GetAsync(new Uri($"/incident.md{query}", UriKind.Relative));
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class TimelinePageTests : PageFacts
     }
 
     /// <summary>Records that node-1 became leader two minutes ago and handed over to node-2 one minute ago.</summary>
-    private static async Task<(Term First, Term Second)> HandOverAsync(IElectionStore store)
+    private static async Task<(Term First, Term Second)> RecordHandoverAsync(IElectionStore store)
     {
         var first = await LeadAsync(store, "node-1");
         var now = DateTimeOffset.UtcNow;

@@ -73,13 +73,13 @@ public sealed class TimelineWindowTests
     [InlineData("24h")]
     public void Explicit_range_keeps_its_full_length_with_a_short_history(string name)
     {
-        var range = TimelineRange.Named(name)!;
+        var range = TimelineRange.Find(name)!;
 
         var window = Create(Led("n1", 5, "14:09:52"), new PageView(range));
 
         Assert.Equal((range.Length, range), (window.To - window.From, window.Scale));
     }
 
-    private static TimelineWindow Create(ElectionPicture snapshot, PageView? view = null) => TimelineWindow.Create(
-        Course.Of(snapshot, new FixedClock()), snapshot.Jobs, view ?? new(TimelineRange.Default), FixedClock.Now);
+    private static TimelineWindow Create(MonitorSnapshot snapshot, PageView? view = null) => TimelineWindow.Create(
+        LeadershipTimeline.Build(snapshot, new FixedClock()), snapshot.Jobs, view ?? new(TimelineRange.Default), FixedClock.Now);
 }

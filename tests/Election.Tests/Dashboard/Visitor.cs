@@ -19,11 +19,11 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
 
     public async Task<HttpStatusCode> OpenAsync(string token)
     {
-        using var answer = await Http.GetAsync($"/admin?token={Uri.EscapeDataString(token)}");
-        Assert.False(answer.Headers.Contains("Set-Cookie"), "A cookie would be sent to every port of this host.");
-        if (answer.IsSuccessStatusCode)
-            Key = Value(await answer.Content.ReadAsStringAsync(), "key");
-        return answer.StatusCode;
+        using var response = await Http.GetAsync($"/admin?token={Uri.EscapeDataString(token)}");
+        Assert.False(response.Headers.Contains("Set-Cookie"), "A cookie would be sent to every port of this host.");
+        if (response.IsSuccessStatusCode)
+            Key = Value(await response.Content.ReadAsStringAsync(), "key");
+        return response.StatusCode;
     }
 
     /// <summary>
@@ -33,16 +33,16 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"/drills?range={range}");
         request.Headers.TryAddWithoutValidation("Election-Admin", Key);
-        using var answer = await Http.SendAsync(request);
-        Assert.Equal(Key.Length == 0 ? HttpStatusCode.Forbidden : HttpStatusCode.OK, answer.StatusCode);
-        return await answer.Content.ReadAsStringAsync();
+        using var response = await Http.SendAsync(request);
+        Assert.Equal(Key.Length == 0 ? HttpStatusCode.Forbidden : HttpStatusCode.OK, response.StatusCode);
+        return await response.Content.ReadAsStringAsync();
     }
 
     /// <summary>Fills in and submits the failover test form.</summary>
     public async Task<(HttpStatusCode Status, string Text)> SendAsync(string drill, string node = "leader", string? host = null, string? key = null)
     {
-        using var answer = await SendAsync(Fields(await FormsAsync(), drill, node, key), host);
-        return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await SendAsync(Fields(await FormsAsync(), drill, node, key), host);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Returns the fields that a browser would submit for the form.</summary>

@@ -65,7 +65,7 @@ public sealed class HostParityTests
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton(journal);
         add(new Registrar(builder.Services, underElection
-            ? builder.AddElection("shop", options => (options.Rehearses, options.DrainLimit) = (false, TimeSpan.FromMinutes(1))).UseStore(_ => new InProcessStore())
+            ? builder.AddElection("shop", options => (options.WarmUp, options.DrainLimit) = (false, TimeSpan.FromMinutes(1))).UseStore(_ => new InProcessStore())
             : null));
         return builder.Build();
     }
@@ -132,20 +132,20 @@ public sealed class HostParityTests
             return Task.CompletedTask;
         }
 
-        public Task StoppingAsync(CancellationToken cancellationToken) => NoteAsync("stopping");
+        public Task StoppingAsync(CancellationToken cancellationToken) => RecordTokensAsync("stopping");
 
         public override async Task StopAsync(CancellationToken cancellationToken)
         {
             _stop = cancellationToken;
-            await NoteAsync("before the base class stops");
+            await RecordTokensAsync("before the base class stops");
             await base.StopAsync(cancellationToken);
         }
 
-        public Task StoppedAsync(CancellationToken cancellationToken) => NoteAsync("stopped");
+        public Task StoppedAsync(CancellationToken cancellationToken) => RecordTokensAsync("stopped");
 
         public override void Dispose()
         {
-            _ = NoteAsync("disposed");
+            _ = RecordTokensAsync("disposed");
             base.Dispose();
         }
 
@@ -154,10 +154,10 @@ public sealed class HostParityTests
             _stopping = stoppingToken;
             journal.Write("executing");
             await Task.WhenAny(Task.Delay(Timeout.Infinite, stoppingToken));
-            await NoteAsync("draining");
+            await RecordTokensAsync("draining");
         }
 
-        private Task NoteAsync(string moment)
+        private Task RecordTokensAsync(string moment)
         {
             journal.Write($"{moment}: canceled tokens: start {_start.IsCancellationRequested}, stopping {_stopping.IsCancellationRequested}, stop {_stop.IsCancellationRequested}");
             return Task.CompletedTask;

@@ -22,7 +22,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [InlineData("factory")]
     public async Task A_registered_singleton_runs_in_every_term_and_is_disposed_only_by_the_host(string registeredBy)
     {
-        await using var replica = await New(election =>
+        await using var replica = await CreateReplica(election =>
         {
             _ = registeredBy == "interface" ? election.Services.AddSingleton<IImporter, Importer>() : election.Services.AddSingleton<Importer>();
             _ = registeredBy == "factory" ? election.AddHostedService(services => services.GetRequiredService<Importer>()) : election.AddHostedService<Importer>();
@@ -38,7 +38,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [Fact]
     public async Task A_service_that_throws_is_restarted_and_the_others_keep_running()
     {
-        await using var replica = await New(election => election.AddHostedService<Importer>().AddHostedService<Failing>()).StartAsync();
+        await using var replica = await CreateReplica(election => election.AddHostedService<Importer>().AddHostedService<Failing>()).StartAsync();
 
         await _journal.UntilAsync("failing", times: 2);
 
@@ -49,7 +49,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [Fact]
     public async Task AddLeaderService_logs_that_it_restarts_a_service_that_returned()
     {
-        await using var replica = await New(election => election.AddLeaderService<Importer>()).StartAsync();
+        await using var replica = await CreateReplica(election => election.AddLeaderService<Importer>()).StartAsync();
 
         await replica.UntilLoggedAsync("service 'Importer' returned from ExecuteAsync and will be restarted");
         await _journal.UntilAsync("created", times: 2);
@@ -58,7 +58,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [Fact]
     public async Task A_leader_service_whose_start_never_returns_does_not_block_later_services()
     {
-        await using var replica = await New(election => election.AddLeaderService<StartsForever>().AddLeaderService<Importer>()).StartAsync();
+        await using var replica = await CreateReplica(election => election.AddLeaderService<StartsForever>().AddLeaderService<Importer>()).StartAsync();
 
         await _journal.UntilAsync("executing");
     }
@@ -81,7 +81,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [InlineData(true)]
     public async Task A_loop_on_the_start_token_ends_with_the_term(bool asLeaderService)
     {
-        await using var replica = await New(election => _ = asLeaderService ? election.AddLeaderService<UsesStartToken>() : election.AddHostedService<UsesStartToken>()).StartAsync();
+        await using var replica = await CreateReplica(election => _ = asLeaderService ? election.AddLeaderService<UsesStartToken>() : election.AddHostedService<UsesStartToken>()).StartAsync();
         await _journal.UntilAsync("started");
 
         await replica.Node.ResignAsync();
@@ -104,7 +104,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
         await stopped;
     }
 
-    private Replica New(Action<ElectionBuilder> add) => new("one", _store, election =>
+    private Replica CreateReplica(Action<ElectionBuilder> add) => new("one", _store, election =>
     {
         election.Services.AddSingleton(_journal);
         add(election);

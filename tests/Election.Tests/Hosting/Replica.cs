@@ -12,7 +12,7 @@ internal sealed class Replica : IAsyncDisposable
 {
     public const string Election = "shop";
 
-    private readonly KeptLog _log = new(LogLevel.Information);
+    private readonly CapturingLogger _log = new(LogLevel.Information);
 
     /// <summary>
     /// Creates the host. Its default lease duration is so long that no test can pass by waiting for a lease to expire.
@@ -24,7 +24,7 @@ internal sealed class Replica : IAsyncDisposable
         builder.Logging.AddProvider(_log);
         add(builder.AddElection(election, options =>
         {
-            (options.NodeId, options.Rehearses, options.LeaseDuration, options.RetryPeriod) = (nodeId, false, TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(500));
+            (options.NodeId, options.WarmUp, options.LeaseDuration, options.RetryPeriod) = (nodeId, false, TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(500));
             options.DrainLimit = TimeSpan.FromMinutes(1);
             configure?.Invoke(options);
         }).UseStore(store));

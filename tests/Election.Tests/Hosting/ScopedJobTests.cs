@@ -32,7 +32,7 @@ public sealed class ScopedJobTests
     {
         var settings = new Settings();
         await using var test = new TestElection();
-        await using var replica = await New<UnitOfWork>(test, settings).StartAsync();
+        await using var replica = await CreateReplica<UnitOfWork>(test, settings).StartAsync();
         await test.LeadAsync(replica.Node);
 
         settings.Cron = "* * * * * *";
@@ -44,7 +44,7 @@ public sealed class ScopedJobTests
     {
         var settings = new Settings();
         await using var test = new TestElection();
-        await using var replica = await New<TDependency>(test, settings).StartAsync();
+        await using var replica = await CreateReplica<TDependency>(test, settings).StartAsync();
         await test.LeadAsync(replica.Node);
 
         await test.RunJobAsync(replica.Node, "job");
@@ -53,7 +53,7 @@ public sealed class ScopedJobTests
         Assert.Equal((null, isRecreated ? 2 : 1), (state.LastError, settings.Instances.Count));
     }
 
-    private static Replica New<TDependency>(TestElection test, Settings settings) => new("one", test, election =>
+    private static Replica CreateReplica<TDependency>(TestElection test, Settings settings) => new("one", test, election =>
     {
         election.Services.AddSingleton(settings).AddScoped<UnitOfWork>().AddTransient<Mediator>().AddTransient<ISender>(services => services.GetRequiredService<Mediator>());
         election.Services.AddScoped<Handler>().AddSingleton<Handler>().AddHttpClient<Client>();

@@ -17,26 +17,26 @@ public sealed class InterruptedJobsTests
     public void The_next_leader_immediately_repeats_an_interrupted_run(bool killed) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var job = Every("job", 3600, nodes.Lasting(TimeSpan.FromMinutes(1)));
-        var (first, way) = nodes.NewWithWay("node-1", world.Clock, job);
-        var second = nodes.New("node-2", job);
+        var job = Every("job", 3600, nodes.RunFor(TimeSpan.FromMinutes(1)));
+        var (first, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, job);
+        var second = nodes.Create("node-2", job);
         await first.UntilLeadingAsync();
         await second.StartAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(5));
+        await world.DelayAsync(TimeSpan.FromSeconds(5));
         if (killed)
-            way.Away = new StoreUnavailableException("killed");
+            interceptor.Failure = new StoreUnavailableException("killed");
         else
             _ = first.StopAsync();
         await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMinutes(1), "the second node leads");
-        var leads = world.Clock.Now;
-        await world.PassAsync(TimeSpan.FromSeconds(1));
-        Assert.Equal(2, nodes.Begins.Count);
-        Assert.InRange(nodes.Begins[1] - TimeSpan.FromTicks(leads).TotalSeconds, -0.1, 1);
-        await world.PassAsync(TimeSpan.FromMinutes(10));
+        var takeoverAt = world.Clock.Now;
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
+        Assert.Equal(2, nodes.StartTimes.Count);
+        Assert.InRange(nodes.StartTimes[1] - TimeSpan.FromTicks(takeoverAt).TotalSeconds, -0.1, 1);
+        await world.DelayAsync(TimeSpan.FromMinutes(10));
         var state = await nodes.StateAsync();
         Assert.Equal((1L, 0, "waiting"), (state.Runs, state.Interrupted, state.State));
         Assert.Equal([("interrupted", "node-1"), ("done", "node-2")], state.LastRuns.Select(r => (r.Outcome, r.Node)));
-        Assert.Equal(2, nodes.Begins.Count);
+        Assert.Equal(2, nodes.StartTimes.Count);
     }, Hour);
 
     /// <summary>
@@ -46,29 +46,29 @@ public sealed class InterruptedJobsTests
     [Theory]
     [InlineData("running", 0)]
     [InlineData("waiting", 3600 - 600)]
-    public void A_run_of_an_old_worker_is_repeated_only_if_the_worker_was_killed_during_it(string left, int waits) => SimulatedWorld.Run(async world =>
+    public void A_run_of_an_old_worker_is_repeated_only_if_the_worker_was_killed_during_it(string storedState, int delaySeconds) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var (old, _) = await nodes.Nodes.LeaderAsync("old");
         var term = old.Leadership!.Term;
         var started = world.Clock.GetUtcNow();
         await nodes.Nodes.Store.WriteAsync(term, "jobs/job", $$"""
-            {"job":"job","schedule":"every 3600s","state":"{{left}}","lastRun":"{{started:O}}","lastDurationMs":1,"durationsMs":[1],
+            {"job":"job","schedule":"every 3600s","state":"{{storedState}}","lastRun":"{{started:O}}","lastDurationMs":1,"durationsMs":[1],
              "nextRun":"{{started.AddHours(1):O}}","lastTerm":{{term.Token}},"lastNode":"old","lastError":null,"runs":7,"progress":null,"doneVersion":null}
             """, default);
         await nodes.Nodes.Store.WriteAsync(term, "jobs/job/runs", """[{"started":"2026-01-01T00:00:00Z","node":"new","term":1,"outcome":"done"}]""", default);
-        await world.PassAsync(TimeSpan.FromMinutes(10));
+        await world.DelayAsync(TimeSpan.FromMinutes(10));
         await old.StopAsync();
 
-        DateTimeOffset? begun = null;
-        var node = nodes.New("new", Every("job", 3600, () => begun = world.Clock.GetUtcNow()));
-        var led = (await node.UntilLeadingAsync()).Since;
-        await world.UntilAsync(() => begun is not null, Hour, "the job runs", step: TimeSpan.FromSeconds(1));
-        Assert.InRange((begun!.Value - led).TotalSeconds, waits - 1, waits + 1);
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        DateTimeOffset? startedAt = null;
+        var node = nodes.Create("new", Every("job", 3600, () => startedAt = world.Clock.GetUtcNow()));
+        var leadingSince = (await node.UntilLeadingAsync()).Since;
+        await world.UntilAsync(() => startedAt is not null, Hour, "the job runs", step: TimeSpan.FromSeconds(1));
+        Assert.InRange((startedAt!.Value - leadingSince).TotalSeconds, delaySeconds - 1, delaySeconds + 1);
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         var state = await nodes.StateAsync();
         Assert.Equal(8, state.Runs);
-        Assert.Equal(left == "running" ? ["new", "old", "new"] : ["new", "new"], state.LastRuns.Select(r => r.Node));
+        Assert.Equal(storedState == "running" ? ["new", "old", "new"] : ["new", "new"], state.LastRuns.Select(r => r.Node));
     }, Hour * 2);
 
     [Fact]
@@ -80,42 +80,42 @@ public sealed class InterruptedJobsTests
         await nodes.Nodes.Store.WriteAsync(term, "jobs/job/runs", PastRun.ToJson([new PastRun { Started = started, Node = "old", Term = 1, Outcome = "done" }]), default);
         await nodes.Nodes.Store.WriteAsync(term, "jobs/job", start.ToJson(), default);
 
-        await nodes.LeaderAsync("node-1", Every("job", 3600, nodes.NoteBegin));
-        await world.PassAsync(Hour * 1.5);
+        await nodes.StartLeaderAsync("node-1", Every("job", 3600, nodes.RecordStart));
+        await world.DelayAsync(Hour * 1.5);
 
-        Assert.Equal([3600], nodes.Begins.Select(at => Math.Round(at)));
+        Assert.Equal([3600], nodes.StartTimes.Select(at => Math.Round(at)));
     }, Hour * 2);
 
     [Fact]
     public void After_three_interrupted_runs_a_job_backs_off_as_if_it_had_failed() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var job = Every("job", 3600, nodes.Lasting(Hour));
-        var waits = new List<double>();
+        var job = Every("job", 3600, nodes.RunFor(Hour));
+        var delaySeconds = new List<double>();
         for (var i = 1; i <= 6; i++)
         {
-            var node = nodes.New($"node-{i}", job);
-            var led = (await node.UntilLeadingAsync()).Since;
-            await world.UntilAsync(() => nodes.Begins.Count == i, TimeSpan.FromMinutes(1), $"run {i}");
-            waits.Add(Math.Round((world.Clock.GetUtcNow() - led).TotalSeconds));
+            var node = nodes.Create($"node-{i}", job);
+            var leadingSince = (await node.UntilLeadingAsync()).Since;
+            await world.UntilAsync(() => nodes.StartTimes.Count == i, TimeSpan.FromMinutes(1), $"run {i}");
+            delaySeconds.Add(Math.Round((world.Clock.GetUtcNow() - leadingSince).TotalSeconds));
             await node.StopAsync();
         }
 
-        Assert.Equal([0, 0, 0, 1, 2, 4], waits);
+        Assert.Equal([0, 0, 0, 1, 2, 4], delaySeconds);
     }, Hour);
 
     [Fact]
     public void A_result_is_written_when_the_store_becomes_available_again() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        InterceptedStore? way = null;
-        var (node, own) = nodes.NewWithWay("node-1", world.Clock, Once("job", _ => way!.Away = new StoreUnavailableException("unavailable")));
-        way = own;
+        InterceptedStore? interceptor = null;
+        var (node, created) = nodes.CreateIntercepted("node-1", world.Clock, Once("job", _ => interceptor!.Failure = new StoreUnavailableException("unavailable")));
+        interceptor = created;
         await node.UntilLeadingAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(2));
+        await world.DelayAsync(TimeSpan.FromSeconds(2));
         Assert.Equal("running", (await nodes.StateAsync()).State);
-        way.Away = null;
-        await world.PassAsync(TimeSpan.FromSeconds(2));
+        interceptor.Failure = null;
+        await world.DelayAsync(TimeSpan.FromSeconds(2));
         Assert.Equal(("done", 1L), (await nodes.StateAsync()) is var state ? (state.State, state.Runs) : default);
         Assert.True(node.IsLeader);
     });
@@ -125,13 +125,13 @@ public sealed class InterruptedJobsTests
     {
         var nodes = new JobNodes(world);
         var runs = 0;
-        var (node, way) = nodes.NewWithWay("node-1", world.Clock, Every("job", 1, () => runs++));
+        var (node, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, Every("job", 1, () => runs++));
         await node.UntilLeadingAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(3.5));
-        way.Away = new StoreUnavailableException("unavailable");
-        await world.PassAsync(TimeSpan.FromSeconds(4));
-        way.Away = null;
-        await world.PassAsync(TimeSpan.FromSeconds(2));
+        await world.DelayAsync(TimeSpan.FromSeconds(3.5));
+        interceptor.Failure = new StoreUnavailableException("unavailable");
+        await world.DelayAsync(TimeSpan.FromSeconds(4));
+        interceptor.Failure = null;
+        await world.DelayAsync(TimeSpan.FromSeconds(2));
         Assert.Equal(10, runs);
         Assert.Equal(10, (await nodes.StateAsync()).Runs);
     });

@@ -10,13 +10,13 @@ internal sealed class JobNodes(SimulatedWorld world)
     public Nodes Nodes { get; } = new(world);
 
     /// <summary>The start time of each run, in simulated seconds.</summary>
-    public List<double> Begins { get; } = [];
+    public List<double> StartTimes { get; } = [];
 
-    public Candidate New(string nodeId, params ILeaderJob[] jobs) => NewWithWay(nodeId, world.Clock, jobs).Candidate;
+    public Candidate Create(string nodeId, params ILeaderJob[] jobs) => CreateIntercepted(nodeId, world.Clock, jobs).Candidate;
 
-    public async Task<Candidate> LeaderAsync(string nodeId, params ILeaderJob[] jobs)
+    public async Task<Candidate> StartLeaderAsync(string nodeId, params ILeaderJob[] jobs)
     {
-        var node = New(nodeId, jobs);
+        var node = Create(nodeId, jobs);
         await node.UntilLeadingAsync();
         return node;
     }
@@ -25,13 +25,13 @@ internal sealed class JobNodes(SimulatedWorld world)
     /// <param name="nodeId">The ID of the node.</param>
     /// <param name="clock">The clock that schedules the jobs.</param>
     /// <param name="jobs">The jobs that the node runs while it leads.</param>
-    public (Candidate Candidate, InterceptedStore Way) NewWithWay(string nodeId, TimeProvider clock, params ILeaderJob[] jobs)
+    public (Candidate Candidate, InterceptedStore Interceptor) CreateIntercepted(string nodeId, TimeProvider clock, params ILeaderJob[] jobs)
     {
-        var (candidate, way) = Nodes.New(nodeId);
-        var runs = jobs.Select(job => new JobRun(job, way, candidate.Telemetry, clock, world.Threads, NullLogger.Instance)).ToList();
-        candidate.JobClient.Jobs = new LeaderJobs(runs, way, clock, TimeSpan.FromSeconds(1), NullLogger.Instance);
+        var (candidate, interceptor) = Nodes.New(nodeId);
+        var runs = jobs.Select(job => new JobRun(job, interceptor, candidate.Telemetry, clock, world.Threads, NullLogger.Instance)).ToList();
+        candidate.JobClient.Jobs = new LeaderJobs(runs, interceptor, clock, TimeSpan.FromSeconds(1), NullLogger.Instance);
         candidate.AddWork(candidate.JobClient.Jobs.RunAsync);
-        return (candidate, way);
+        return (candidate, interceptor);
     }
 
     public async Task<JobState> StateAsync(string job = "job") =>
@@ -47,14 +47,14 @@ internal sealed class JobNodes(SimulatedWorld world)
         Once(name, _ => run()) with { Schedule = JobSchedule.Every(TimeSpan.FromSeconds(seconds)) };
 
     /// <summary>Creates a job body that runs for the given duration unless it is canceled.</summary>
-    public Func<JobContext, CancellationToken, Task<JobOutcome>> Lasting(TimeSpan duration) => async (_, stopping) =>
+    public Func<JobContext, CancellationToken, Task<JobOutcome>> RunFor(TimeSpan duration) => async (_, stopping) =>
     {
-        NoteBegin();
+        RecordStart();
         await Task.Delay(duration, world.Clock, stopping);
         return JobOutcome.Done;
     };
 
-    public void NoteBegin() => Begins.Add(TimeSpan.FromTicks(world.Clock.Now).TotalSeconds);
+    public void RecordStart() => StartTimes.Add(TimeSpan.FromTicks(world.Clock.Now).TotalSeconds);
 
     public static TestJob Every(string name, int seconds, Func<JobContext, CancellationToken, Task<JobOutcome>> run) =>
         new(name, JobSchedule.Every(TimeSpan.FromSeconds(seconds)), run);

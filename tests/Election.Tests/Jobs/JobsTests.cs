@@ -15,14 +15,14 @@ public sealed class JobsTests
     public void A_late_start_record_does_not_undo_a_success_of_the_same_version(string? version, bool runsAgain) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var (term, began) = (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
-        var result = new PastRun { Started = began, Node = "old", Term = 1, Outcome = "done", Version = version };
-        var begin = new JobState { Job = "migrations", Schedule = "once", State = "running", LastRun = began, LastTerm = 1, LastNode = "old" };
+        var (term, startedAt) = (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
+        var result = new PastRun { Started = startedAt, Node = "old", Term = 1, Outcome = "done", Version = version };
+        var startRecord = new JobState { Job = "migrations", Schedule = "once", State = "running", LastRun = startedAt, LastTerm = 1, LastNode = "old" };
         await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations/runs", PastRun.ToJson([result]), default);
-        await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations", begin.ToJson(), default);
+        await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations", startRecord.ToJson(), default);
         var ran = false;
-        await nodes.LeaderAsync("node-1", Once("migrations", _ => ran = true));
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        await nodes.StartLeaderAsync("node-1", Once("migrations", _ => ran = true));
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         Assert.Equal(runsAgain, ran);
         Assert.Equal("1", Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default)).DoneVersion);
     });
@@ -31,18 +31,18 @@ public sealed class JobsTests
     public void A_failing_run_once_job_shows_its_error_and_is_retried_until_it_succeeds() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var tries = new List<long>();
-        await nodes.LeaderAsync("node-1", Once("migrations", _ =>
+        var attempts = new List<long>();
+        await nodes.StartLeaderAsync("node-1", Once("migrations", _ =>
         {
-            tries.Add(world.Clock.Now);
-            if (tries.Count <= 4)
+            attempts.Add(world.Clock.Now);
+            if (attempts.Count <= 4)
                 throw new InvalidOperationException("relation\n\"products\" exists");
         }));
-        await world.UntilAsync(() => tries.Count == 4, TimeSpan.FromSeconds(10), "the job is retried");
+        await world.UntilAsync(() => attempts.Count == 4, TimeSpan.FromSeconds(10), "the job is retried");
         var failed = await nodes.StateAsync("migrations");
         Assert.Equal(("failed", "relation \"products\" exists"), (failed.State, failed.LastError));
-        await world.PassAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal([1, 2, 4, 8], tries.Zip(tries.Skip(1)).Select(t => Math.Round(TimeSpan.FromTicks(t.Second - t.First).TotalSeconds)));
+        await world.DelayAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal([1, 2, 4, 8], attempts.Zip(attempts.Skip(1)).Select(t => Math.Round(TimeSpan.FromTicks(t.Second - t.First).TotalSeconds)));
         var done = await nodes.StateAsync("migrations");
         Assert.Equal(("done", null, 5L), (done.State, done.LastError, done.Runs));
     });
@@ -51,35 +51,35 @@ public sealed class JobsTests
     public void A_failed_run_once_job_without_retries_is_left_to_the_next_leader() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var tries = 0;
+        var attempts = 0;
         var job = Once("migrations", _ =>
         {
-            if (++tries == 1)
+            if (++attempts == 1)
                 throw new InvalidOperationException("the job failed");
         }) with
         { Retry = JobRetry.Never };
-        var first = await nodes.LeaderAsync("node-1", job);
-        var second = nodes.New("node-2", job);
+        var first = await nodes.StartLeaderAsync("node-1", job);
+        var second = nodes.Create("node-2", job);
         await second.StartAsync();
-        await world.PassAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(1, tries);
+        await world.DelayAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(1, attempts);
         await first.StopAsync();
-        await world.UntilAsync(() => tries == 2, TimeSpan.FromSeconds(5), "the next leader tries again");
+        await world.UntilAsync(() => attempts == 2, TimeSpan.FromSeconds(5), "the next leader tries again");
     });
 
     [Fact]
     public void A_periodic_job_keeps_its_period_across_a_leader_change() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var first = await nodes.LeaderAsync("node-1", Every("cache-warming", 60, nodes.NoteBegin));
-        var second = nodes.New("node-2", Every("cache-warming", 60, nodes.NoteBegin));
+        var first = await nodes.StartLeaderAsync("node-1", Every("cache-warming", 60, nodes.RecordStart));
+        var second = nodes.Create("node-2", Every("cache-warming", 60, nodes.RecordStart));
         await second.StartAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(90));
-        Assert.Equal(2, nodes.Begins.Count);
+        await world.DelayAsync(TimeSpan.FromSeconds(90));
+        Assert.Equal(2, nodes.StartTimes.Count);
         await first.StopAsync();
-        await world.PassAsync(TimeSpan.FromSeconds(60));
-        Assert.Equal(3, nodes.Begins.Count);
-        Assert.InRange(nodes.Begins[2] - nodes.Begins[1], 60, 61);
+        await world.DelayAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal(3, nodes.StartTimes.Count);
+        Assert.InRange(nodes.StartTimes[2] - nodes.StartTimes[1], 60, 61);
     });
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class JobsTests
         var (writer, _) = await nodes.Nodes.LeaderAsync("node-0");
         await nodes.Nodes.Store.WriteAsync(writer.Leadership!.Term, JobState.KeyPrefix + "migrations", "{ no state", default);
         await writer.StopAsync();
-        await nodes.LeaderAsync("node-1", Once("migrations", _ => ran = true));
+        await nodes.StartLeaderAsync("node-1", Once("migrations", _ => ran = true));
         await world.UntilAsync(() => ran, TimeSpan.FromSeconds(1), "the job runs");
     });
 
@@ -98,8 +98,8 @@ public sealed class JobsTests
     public void A_job_is_canceled_on_resignation_and_its_state_is_written_before_the_release() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var told = false;
-        var node = await nodes.LeaderAsync("node-1", Every("cache-warming", 60, async (context, stopping) =>
+        var canceledWhileTrusted = false;
+        var node = await nodes.StartLeaderAsync("node-1", Every("cache-warming", 60, async (context, stopping) =>
         {
             try
             {
@@ -107,15 +107,15 @@ public sealed class JobsTests
             }
             catch (OperationCanceledException)
             {
-                told = context.Leadership.IsTrusted;
+                canceledWhileTrusted = context.Leadership.IsTrusted;
                 throw;
             }
 
             return JobOutcome.Done;
         }));
-        await world.PassAsync(TimeSpan.FromSeconds(1));
+        await world.DelayAsync(TimeSpan.FromSeconds(1));
         await node.StopAsync();
-        Assert.True(told);
+        Assert.True(canceledWhileTrusted);
         Assert.Equal("waiting", Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default)).State);
     });
 
@@ -124,22 +124,22 @@ public sealed class JobsTests
     {
         var nodes = new JobNodes(world);
         var run = 0;
-        await nodes.LeaderAsync(
+        await nodes.StartLeaderAsync(
             "node-1",
             Once("migrations", _ => { }),
             Every("cache-warming", 60, async (_, stopping) =>
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(++run), world.Clock, stopping);
-                return run % 7 == 0 ? throw new InvalidOperationException(new string('x', JobState.LongestError * 2)) : JobOutcome.Done;
+                return run % 7 == 0 ? throw new InvalidOperationException(new string('x', JobState.MaxErrorLength * 2)) : JobOutcome.Done;
             }) with
             { Retry = JobRetry.Never });
-        await world.PassAsync(TimeSpan.FromMinutes(20.5));
+        await world.DelayAsync(TimeSpan.FromMinutes(20.5));
         var all = await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default);
         var (warming, migrations) = (all[0], all[1]);
         Assert.Equal((21, "failed"), (warming.Runs, warming.State));
         Assert.Equal(Enumerable.Range(2, JobState.DurationsKept).Select(ms => (double)ms), warming.DurationsMs);
         Assert.Equal(warming.LastRun + TimeSpan.FromMinutes(1), warming.NextRun);
-        Assert.Equal(JobState.LongestError, warming.LastError!.Length);
+        Assert.Equal(JobState.MaxErrorLength, warming.LastError!.Length);
         Assert.Single(migrations.DurationsMs);
         Assert.Null(migrations.NextRun);
     }, TimeSpan.FromHours(1));
@@ -163,14 +163,14 @@ public sealed class JobsTests
     public void A_job_does_not_start_if_the_term_ended_while_its_state_was_being_written() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
-        var (candidate, way) = nodes.Nodes.New("node-1");
+        var (candidate, interceptor) = nodes.Nodes.New("node-1");
         var ran = false;
-        var ledger = new StuckLedger(way, world);
+        var ledger = new StuckLedger(interceptor, world);
         var job = new JobRun(Once("migrations", _ => ran = true), ledger, candidate.Telemetry, world.Clock, world.Threads, NullLogger.Instance);
         candidate.AddWork(new LeaderJobs([job], ledger, world.Clock, TimeSpan.FromSeconds(1), NullLogger.Instance).RunAsync);
         await candidate.UntilLeadingAsync();
-        way.Away = new StoreUnavailableException("unavailable");
-        await world.PassAsync(Nodes.Lease);
+        interceptor.Failure = new StoreUnavailableException("unavailable");
+        await world.DelayAsync(Nodes.LeaseDuration);
         Assert.False(candidate.IsLeader);
         Assert.False(ran);
     });

@@ -35,7 +35,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Fact]
     public async Task A_service_that_throws_or_returns_is_restarted()
     {
-        using var host = await StartAsync("node-1", election => election.AddLeaderService<Unsteady>("unsteady"));
+        using var host = await StartAsync("node-1", election => election.AddLeaderService<FlakyService>("unsteady"));
         await _journal.UntilAsync("start 3");
         await Wait.UntilAsync(
             async () => Assert.Single(await JobState.ReadAllAsync(_store, "shop", default)) is { State: "running", LastRuns.Count: 2 }, "the service keeps running");
@@ -49,10 +49,10 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     {
         const string Node = "node-of-metrics";
         var running = 0L;
-        using var meters = Metrics.Listen((name, more, tags) =>
+        using var meters = Metrics.Listen((name, delta, tags) =>
         {
             if (name == "election.job.running" && tags["election.node.id"] is Node && tags["election.job"] is "Consumer")
-                Interlocked.Add(ref running, (long)more);
+                Interlocked.Add(ref running, (long)delta);
         });
         using var host = await StartAsync(Node, election => election.AddLeaderService<Consumer>());
         await _journal.UntilAsync($"{Node} begins");
@@ -64,7 +64,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Fact]
     public async Task A_lifecycle_service_receives_its_calls_in_the_same_order_as_in_the_generic_host()
     {
-        using var host = await StartAsync("node-1", election => election.AddLeaderService<Careful>());
+        using var host = await StartAsync("node-1", election => election.AddLeaderService<LifecycleService>());
         await _journal.UntilAsync("started");
         await host.StopAsync();
         Assert.Equal(["starting", "start", "started", "stopping", "stop", "stopped"], _journal.Lines);
@@ -73,7 +73,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Fact]
     public async Task Jobs_run_off_the_thread_pool_so_that_blocking_cannot_starve_renewals()
     {
-        using var host = await StartAsync("node-1", election => election.AddLeaderJob<Placed>());
+        using var host = await StartAsync("node-1", election => election.AddLeaderJob<ThreadReportingJob>());
         await _journal.UntilAsync("on the pool: False");
         await host.StopAsync();
     }
@@ -81,11 +81,11 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Fact]
     public async Task A_service_that_blocks_in_StartAsync_delays_neither_other_jobs_nor_shutdown()
     {
-        using var host = await StartAsync("node-1", election => election.AddLeaderService<NeverUp>().AddLeaderJob<Freeing>());
+        using var host = await StartAsync("node-1", election => election.AddLeaderService<BlockingStartService>().AddLeaderJob<JournalingJob>());
         await _journal.UntilAsync("start is blocked");
         await _journal.UntilAsync("other");
         await host.StopAsync();
-        Assert.Equal("waiting", (await JobState.ReadAllAsync(_store, "shop", default)).Single(s => s.Job == nameof(NeverUp)).State);
+        Assert.Equal("waiting", (await JobState.ReadAllAsync(_store, "shop", default)).Single(s => s.Job == nameof(BlockingStartService)).State);
     }
 
     [Fact]
@@ -94,8 +94,8 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         await using var candidate = new Candidate("shop", _store, new ElectionOptions { NodeId = "node-1" });
         var progress = 0.0;
         await using var leadership = await candidate.CampaignAsync();
-        var context = new JobContext(leadership, _store, part => Task.FromResult(progress = part));
-        Assert.Equal(JobOutcome.Done, await new Freeing(_journal).RunAsync(context, CancellationToken.None));
+        var context = new JobContext(leadership, _store, fraction => Task.FromResult(progress = fraction));
+        Assert.Equal(JobOutcome.Done, await new JournalingJob(_journal).RunAsync(context, CancellationToken.None));
         await context.ReportAsync(0.5);
         Assert.Equal((leadership.Term, 0.5), (context.Term, progress));
         await new JobContext(leadership, _store).ReportAsync(1);
@@ -106,7 +106,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [InlineData("Development")]
     public async Task A_job_with_a_scoped_service_is_recreated_for_each_run_and_other_jobs_are_reused(string environment)
     {
-        using var host = await StartAsync("node-1", election => election.AddLeaderJob<WithContext>().AddLeaderJob<Counting>(), environment);
+        using var host = await StartAsync("node-1", election => election.AddLeaderJob<ScopedJob>().AddLeaderJob<CountingJob>(), environment);
         await Wait.UntilAsync(() => _journal.Lines.Count(l => l.StartsWith("run with", StringComparison.Ordinal)) >= 2, "the scoped job runs twice");
         await _journal.UntilAsync("run 2 of one object");
         await host.StopAsync();
@@ -118,8 +118,8 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Fact]
     public async Task Stopping_waits_until_the_caller_disposes_the_leadership_from_CampaignAsync()
     {
-        await using var first = New("node-1");
-        await using var second = New("node-2");
+        await using var first = CreateCandidate("node-1");
+        await using var second = CreateCandidate("node-2");
         var held = await first.CampaignAsync();
         await second.StartAsync();
         var stopped = first.StopAsync();
@@ -131,7 +131,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         await stopped;
         await Wait.UntilAsync(() => second.IsLeader, "the second node leads");
 
-        Candidate New(string nodeId) => new("held", _store, new ElectionOptions { NodeId = nodeId, DrainLimit = TimeSpan.FromMinutes(1) });
+        Candidate CreateCandidate(string nodeId) => new("held", _store, new ElectionOptions { NodeId = nodeId, DrainLimit = TimeSpan.FromMinutes(1) });
     }
 
     [Fact]
@@ -212,7 +212,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         }
     }
 
-    private sealed class Unsteady(Journal journal) : BackgroundService
+    private sealed class FlakyService(Journal journal) : BackgroundService
     {
         private static int s_starts;
 
@@ -228,7 +228,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         }
     }
 
-    private sealed class Careful(Journal journal) : IHostedLifecycleService
+    private sealed class LifecycleService(Journal journal) : IHostedLifecycleService
     {
         public Task StartingAsync(CancellationToken cancellationToken) => Write("starting");
 
@@ -249,7 +249,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         }
     }
 
-    private sealed class NeverUp(Journal journal) : IHostedService
+    private sealed class BlockingStartService(Journal journal) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
@@ -273,7 +273,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         public Guid Id => context.Id;
     }
 
-    private abstract class EverySoOften : ILeaderJob
+    private abstract class FrequentJob : ILeaderJob
     {
         public string Name => GetType().Name;
 
@@ -288,24 +288,24 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         protected abstract void Run(CancellationToken stopping);
     }
 
-    private sealed class WithContext(Journal journal, Repository repository) : EverySoOften
+    private sealed class ScopedJob(Journal journal, Repository repository) : FrequentJob
     {
         protected override void Run(CancellationToken stopping) => journal.Write($"run with {repository.Id}");
     }
 
-    private sealed class Counting(Journal journal) : EverySoOften
+    private sealed class CountingJob(Journal journal) : FrequentJob
     {
         private int _runs;
 
         protected override void Run(CancellationToken stopping) => journal.Write($"run {++_runs} of one object");
     }
 
-    private sealed class Placed(Journal journal) : EverySoOften
+    private sealed class ThreadReportingJob(Journal journal) : FrequentJob
     {
         protected override void Run(CancellationToken stopping) => journal.Write($"on the pool: {Thread.CurrentThread.IsThreadPoolThread}");
     }
 
-    private sealed class Freeing(Journal journal) : EverySoOften
+    private sealed class JournalingJob(Journal journal) : FrequentJob
     {
         protected override void Run(CancellationToken stopping) => journal.Write("other");
     }

@@ -16,8 +16,8 @@ public sealed class OnceJobTests
 
         foreach (var version in versions.Concat(versions))
         {
-            var node = await nodes.LeaderAsync("node", Once("job", _ => runs.Add(version)) with { Schedule = JobSchedule.Once(version) });
-            await world.PassAsync(TimeSpan.FromSeconds(1));
+            var node = await nodes.StartLeaderAsync("node", Once("job", _ => runs.Add(version)) with { Schedule = JobSchedule.Once(version) });
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
             await node.StopAsync();
         }
 
@@ -26,7 +26,7 @@ public sealed class OnceJobTests
 
     [Fact]
     public void The_remembered_versions_are_bounded() =>
-        Assert.Equal(JobRecord.VersionsKept, JobRecord.Recent(Enumerable.Range(0, 1000).Select(i => $"v{i}")).Count);
+        Assert.Equal(JobRecord.MaxVersions, JobRecord.Recent(Enumerable.Range(0, 1000).Select(i => $"v{i}")).Count);
 
     [Fact]
     public void A_job_waits_for_the_one_before_it_to_succeed_and_periodic_jobs_do_not() => SimulatedWorld.Run(async world =>
@@ -40,8 +40,8 @@ public sealed class OnceJobTests
                 throw new InvalidOperationException("The database is starting.");
         });
 
-        await nodes.LeaderAsync("node", failsTwice, Once("second", _ => runs.Add("second")), Every("periodic", 3600, () => runs.Add("periodic")));
-        await world.PassAsync(TimeSpan.FromSeconds(10));
+        await nodes.StartLeaderAsync("node", failsTwice, Once("second", _ => runs.Add("second")), Every("periodic", 3600, () => runs.Add("periodic")));
+        await world.DelayAsync(TimeSpan.FromSeconds(10));
 
         Assert.Equal(["first", "periodic", "first", "first", "second"], runs);
     });
@@ -52,7 +52,7 @@ public sealed class OnceJobTests
         var ran = false;
         var skipped = new TestJob("first", JobSchedule.Once("1"), (_, _) => Task.FromResult(JobOutcome.Skipped("no database")));
 
-        await new JobNodes(world).LeaderAsync("node", skipped, Once("second", _ => ran = true));
+        await new JobNodes(world).StartLeaderAsync("node", skipped, Once("second", _ => ran = true));
 
         await world.UntilAsync(() => ran, TimeSpan.FromSeconds(1), "the second job runs");
     });

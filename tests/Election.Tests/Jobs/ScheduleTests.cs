@@ -20,19 +20,19 @@ public sealed class ScheduleTests
     {
         var nodes = new JobNodes(world);
         var schedule = isCron ? JobSchedule.Cron("0 * * * *") : JobSchedule.Every(Hour);
-        var job = new TestJob("job", schedule, nodes.Lasting(TimeSpan.FromMinutes(1))) { Retry = JobRetry.Never };
-        var (first, way) = nodes.NewWithWay("node-1", world.Clock, job);
+        var job = new TestJob("job", schedule, nodes.RunFor(TimeSpan.FromMinutes(1))) { Retry = JobRetry.Never };
+        var (first, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, job);
         await first.UntilLeadingAsync();
-        await nodes.New("node-2", job).StartAsync();
-        await world.UntilAsync(() => nodes.Begins.Count == 1, Hour * 2, "the job runs", step: TimeSpan.FromSeconds(1));
+        await nodes.Create("node-2", job).StartAsync();
+        await world.UntilAsync(() => nodes.StartTimes.Count == 1, Hour * 2, "the job runs", step: TimeSpan.FromSeconds(1));
 
         if (isKilled)
-            way.Away = new StoreUnavailableException("killed");
+            interceptor.Failure = new StoreUnavailableException("killed");
         else
             await first.StopAsync();
-        await world.PassAsync(Hour * 1.5);
+        await world.DelayAsync(Hour * 1.5);
 
-        Assert.Equal([0, 3600], nodes.Begins.Select(at => Math.Round(at - nodes.Begins[0])));
+        Assert.Equal([0, 3600], nodes.StartTimes.Select(at => Math.Round(at - nodes.StartTimes[0])));
     }, Hour * 4);
 
     [Fact]
@@ -40,15 +40,15 @@ public sealed class ScheduleTests
     {
         var nodes = new JobNodes(world);
         var cron = "0 0 29 2 *";
-        await nodes.LeaderAsync("node", new Configured(() => JobSchedule.Cron(cron), nodes.NoteBegin));
-        await world.PassAsync(TimeSpan.FromMinutes(1));
+        await nodes.StartLeaderAsync("node", new Configured(() => JobSchedule.Cron(cron), nodes.RecordStart));
+        await world.DelayAsync(TimeSpan.FromMinutes(1));
 
         cron = "* * * * * *";
-        await world.UntilAsync(() => nodes.Begins.Count > 0, TimeSpan.FromSeconds(4), "the job runs");
+        await world.UntilAsync(() => nodes.StartTimes.Count > 0, TimeSpan.FromSeconds(4), "the job runs");
         cron = "0 2 * * *";
-        await world.PassAsync(TimeSpan.FromMinutes(1));
+        await world.DelayAsync(TimeSpan.FromMinutes(1));
 
-        Assert.InRange(nodes.Begins.Count, 1, 2);
+        Assert.InRange(nodes.StartTimes.Count, 1, 2);
         Assert.Equal("0 2 * * * UTC", (await nodes.StateAsync()).Schedule);
     });
 
@@ -58,10 +58,10 @@ public sealed class ScheduleTests
         var nodes = new JobNodes(world);
         var reads = 0;
 
-        await nodes.LeaderAsync("node", new Configured(() => JobSchedule.Once($"v{reads++}"), nodes.NoteBegin));
-        await world.PassAsync(TimeSpan.FromMinutes(1));
+        await nodes.StartLeaderAsync("node", new Configured(() => JobSchedule.Once($"v{reads++}"), nodes.RecordStart));
+        await world.DelayAsync(TimeSpan.FromMinutes(1));
 
-        Assert.Single(nodes.Begins);
+        Assert.Single(nodes.StartTimes);
     });
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class ScheduleTests
         period = 0;
         await journal.UntilAsync("run", times: journal.Count("run") + 5);
 
-        Assert.Single(replica.Log, line => line.Contains("the schedule of job 'job' could not be read; 'every 0.02s' stays in force", StringComparison.Ordinal));
+        Assert.Single(replica.Log, line => line.Contains("the schedule of job 'job' could not be read; 'every 0.02s' remains in effect", StringComparison.Ordinal));
     }
 
     [Theory]

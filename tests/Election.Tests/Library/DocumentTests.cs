@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using AspireElection.Dashboard;
 using AspireElection.Jobs;
 using AspireElection.Tests.Core;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 using AspireElection.Workers.Settings;
 
 namespace AspireElection.Tests.Library;
@@ -69,10 +69,10 @@ public sealed partial class DocumentTests
     {
         var settings = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "demo.md"));
         var page = Section(settings, "The election page");
-        var known = Setting().Matches(DashboardSettings.Help).ToList();
-        Assert.True(known.Count > 10, DashboardSettings.Help);
+        var helpLines = Setting().Matches(DashboardSettings.Help).ToList();
+        Assert.True(helpLines.Count > 10, DashboardSettings.Help);
         Assert.All(
-            known.SelectMany(m => new[] { m.Groups[1].Value, m.Groups[2].Value }).Where(name => name.Length > 0),
+            helpLines.SelectMany(m => new[] { m.Groups[1].Value, m.Groups[2].Value }).Where(name => name.Length > 0),
             name => Assert.Contains($"`{name}`", page, StringComparison.Ordinal));
     }
 
@@ -109,13 +109,13 @@ public sealed partial class DocumentTests
 
     /// <summary>Returns the anchor that GitHub generates for a heading.</summary>
     private static string Anchor(string heading) =>
-        NoneOfAnAnchor().Replace(heading.TrimStart('#').Trim().ToLowerInvariant(), "").Replace(' ', '-');
+        NonAnchorCharacter().Replace(heading.TrimStart('#').Trim().ToLowerInvariant(), "").Replace(' ', '-');
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
     private static partial Regex Link();
 
     [GeneratedRegex(@"[^\w\- ]")]
-    private static partial Regex NoneOfAnAnchor();
+    private static partial Regex NonAnchorCharacter();
 
     // Matches a line of the help text, and captures the optional flag and the environment variable.
     [GeneratedRegex(@"^  (--\S+)? +([A-Z]\w+) ", RegexOptions.Multiline)]

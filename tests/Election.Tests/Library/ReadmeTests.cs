@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -11,7 +11,7 @@ namespace AspireElection.Tests.Library;
 public sealed partial class ReadmeTests
 {
     // The implicit usings of the Web SDK.
-    private const string Implicit = """
+    private const string ImplicitUsings = """
         global using System;
         global using System.Collections.Generic;
         global using System.IO;
@@ -54,7 +54,7 @@ public sealed partial class ReadmeTests
         if (!OperatingSystem.IsWindows())
         {
             running.Stop();
-            Assert.Equal(0, await running.EndAsync());
+            Assert.Equal(0, await running.WaitForExitAsync());
         }
     });
 
@@ -62,7 +62,7 @@ public sealed partial class ReadmeTests
     public Task The_example_without_a_host_becomes_leader_and_resigns() =>
         RunAsync("docs/getting-started.md", Programs("docs/getting-started.md").FindIndex(p => p.Contains("new Candidate(", StringComparison.Ordinal)), async running =>
         {
-            Assert.Equal(0, await running.EndAsync());
+            Assert.Equal(0, await running.WaitForExitAsync());
             Assert.Empty(running.Errors);
             // Callbacks run concurrently with the example's own output, so the order of the lines is not fixed.
             Assert.Contains(running.Output, line => Regex.IsMatch(line, "^Became leader with token [0-9]+$"));
@@ -71,7 +71,7 @@ public sealed partial class ReadmeTests
             Assert.Contains("Lost leadership: Resigned", running.Output);
         });
 
-    private static async Task RunAsync(string page, int number, Func<WorkerProcess, Task> use)
+    private static async Task RunAsync(string page, int number, Func<WorkerProcess, Task> verify)
     {
         Assert.SkipWhen(WorkerProcess.IsSelfContained, "Requires the dotnet host, which a self-contained build does not have.");
         // The assembly is written next to its dependencies, so that the runtime finds them.
@@ -84,7 +84,7 @@ public sealed partial class ReadmeTests
             var configuration = Path.Combine(AppContext.BaseDirectory, "Workers.runtimeconfig.json");
             var info = new ProcessStartInfo("dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\"") { WorkingDirectory = folder.Path };
             await using var running = new WorkerProcess(info, folder.AsTempDirectory);
-            await use(running);
+            await verify(running);
         }
         finally
         {
@@ -95,16 +95,16 @@ public sealed partial class ReadmeTests
     private static List<string> Programs(string page) =>
         [.. Block().Matches(File.ReadAllText(Path.Combine(SourceFolder.Root, page))).Select(m => m.Groups[1].Value)];
 
-    private static List<string> Compile(string name, string program, Stream into)
+    private static List<string> Compile(string name, string program, Stream output)
     {
         var compilation = CSharpCompilation.Create(
             name,
-            [CSharpSyntaxTree.ParseText(Implicit), CSharpSyntaxTree.ParseText(program)],
+            [CSharpSyntaxTree.ParseText(ImplicitUsings), CSharpSyntaxTree.ParseText(program)],
             s_references.Value,
             new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
         // Warnings are ignored: several test assemblies can define types with the same name, which the example does not
         // use.
-        return [.. compilation.Emit(into).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error).Select(d => d.ToString())];
+        return [.. compilation.Emit(output).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error).Select(d => d.ToString())];
     }
 
     [GeneratedRegex(@"^```csharp\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]

@@ -10,64 +10,64 @@ namespace AspireElection.Tests.Library;
 /// <summary>Tests <see cref="TestElection"/>, with which applications test their leader-only work.</summary>
 public sealed class TestElectionTests
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task The_chosen_node_leads_until_the_test_revokes_its_lease()
     {
-        using var limit = new CancellationTokenSource(s_limit);
+        using var timeout = new CancellationTokenSource(s_timeout);
         await using var test = new TestElection();
         using var one = await StartAsync(test, "one");
         using var two = await StartAsync(test, "two");
         var (first, second) = (one.GetElection("shop"), two.GetElection("shop"));
-        await test.LeadAsync(first, limit.Token);
+        await test.LeadAsync(first, timeout.Token);
         Assert.Equal((true, false), (first.IsLeader, second.IsLeader));
-        var held = first.Leadership!;
+        var firstLeadership = first.Leadership!;
 
-        await test.LeadAsync(second, limit.Token);
+        await test.LeadAsync(second, timeout.Token);
         Assert.Equal((false, true), (first.IsLeader, second.IsLeader));
-        Assert.Equal(LossReason.Lost, held.EndedBecause);
-        Assert.True(second.Leadership!.Token > held.Token);
+        Assert.Equal(LossReason.Lost, firstLeadership.EndedBecause);
+        Assert.True(second.Leadership!.Token > firstLeadership.Token);
 
-        await test.LoseAsync(second, limit.Token);
+        await test.LoseAsync(second, timeout.Token);
         Assert.Equal((false, false), (first.IsLeader, second.IsLeader));
-        await test.LeadAsync(second, limit.Token);
+        await test.LeadAsync(second, timeout.Token);
         Assert.True(second.IsLeader);
     }
 
     [Fact]
     public async Task RunJobAsync_runs_the_job_on_the_leader_and_returns_its_state()
     {
-        using var limit = new CancellationTokenSource(s_limit);
+        using var timeout = new CancellationTokenSource(s_timeout);
         await using var test = new TestElection();
         using var host = await StartAsync(test, "one");
         var node = host.GetElection("shop");
-        await Assert.ThrowsAsync<InvalidOperationException>(() => test.RunJobAsync(node, "report", limit.Token));
-        await test.LeadAsync(node, limit.Token);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => test.RunJobAsync(node, "other", limit.Token));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => test.RunJobAsync(node, "report", timeout.Token));
+        await test.LeadAsync(node, timeout.Token);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => test.RunJobAsync(node, "other", timeout.Token));
 
-        var failed = await test.RunJobAsync(node, "report", limit.Token);
+        var failed = await test.RunJobAsync(node, "report", timeout.Token);
         Assert.Equal(("failed", "no paper"), (failed.State, failed.LastError));
         host.Services.GetRequiredService<Printer>().HasPaper = true;
-        var done = await test.RunJobAsync(node, "report", limit.Token);
+        var done = await test.RunJobAsync(node, "report", timeout.Token);
         Assert.Equal(("waiting", null), (done.State, done.LastError));
-        await node.WaitForJobAsync("report", limit.Token);
-        await Assert.ThrowsAsync<ArgumentException>(() => node.WaitForJobAsync("other", limit.Token));
+        await node.WaitForJobAsync("report", timeout.Token);
+        await Assert.ThrowsAsync<ArgumentException>(() => node.WaitForJobAsync("other", timeout.Token));
     }
 
     [Fact]
     public async Task A_daily_job_becomes_due_when_the_fake_clock_advances()
     {
-        using var limit = new CancellationTokenSource(s_limit);
+        using var timeout = new CancellationTokenSource(s_timeout);
         var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
         await using var test = new TestElection(clock);
         using var host = await StartAsync(test, "one");
         var printer = host.Services.GetRequiredService<Printer>();
         printer.HasPaper = true;
-        await test.LeadAsync(host.GetElection("shop"), limit.Token);
+        await test.LeadAsync(host.GetElection("shop"), timeout.Token);
         await Wait.UntilAsync(() => printer.Printed == 1, "the job has run");
         // The next run is scheduled when the first one completes.
-        await host.GetElection("shop").WaitForJobAsync("report", limit.Token);
+        await host.GetElection("shop").WaitForJobAsync("report", timeout.Token);
         clock.Advance(TimeSpan.FromHours(24));
         await Wait.UntilAsync(
             () =>
@@ -82,7 +82,7 @@ public sealed class TestElectionTests
     [Fact]
     public async Task Migrations_run_once_before_the_host_starts_and_not_again_in_a_new_term()
     {
-        using var limit = new CancellationTokenSource(s_limit);
+        using var timeout = new CancellationTokenSource(s_timeout);
         await using var test = new TestElection();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddScoped<Printer>();
@@ -94,22 +94,22 @@ public sealed class TestElectionTests
         });
         using var host = builder.Build();
         var node = host.GetElection("shop");
-        var waiting = node.WaitForJobAsync("migrations", limit.Token);
-        await test.LeadAsync(node, limit.Token);
+        var waiting = node.WaitForJobAsync("migrations", timeout.Token);
+        await test.LeadAsync(node, timeout.Token);
         await waiting;
-        await host.StartAsync(limit.Token);
-        await test.LoseAsync(node, limit.Token);
-        await test.LeadAsync(node, limit.Token);
-        await node.WaitForJobAsync("migrations", limit.Token);
+        await host.StartAsync(timeout.Token);
+        await test.LoseAsync(node, timeout.Token);
+        await test.LeadAsync(node, timeout.Token);
+        await node.WaitForJobAsync("migrations", timeout.Token);
         Assert.Equal(1, runs);
-        await host.StopAsync(limit.Token);
+        await host.StopAsync(timeout.Token);
     }
 
     private static async Task<IHost> StartAsync(TestElection test, string node)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<Printer>();
-        builder.AddElection("shop", o => (o.NodeId, o.Rehearses) = (node, false)).UseStore(test).AddLeaderJob<Report>();
+        builder.AddElection("shop", o => (o.NodeId, o.WarmUp) = (node, false)).UseStore(test).AddLeaderJob<Report>();
         var host = builder.Build();
         await host.StartAsync();
         return host;

@@ -22,10 +22,10 @@ public sealed class WaitForJobTests : IAsyncDisposable
     [InlineData(false)]
     public async Task A_replica_requests_a_handover_for_a_job_the_leader_lacks_without_changing_its_priority(bool runsOnce)
     {
-        await using var old = await ShortLease("old", election => election.AddJob("warm", JobSchedule.Once("v1"), () => { })).LeadAsync();
+        await using var old = await CreateWithShortLease("old", election => election.AddJob("warm", JobSchedule.Once("v1"), () => { })).LeadAsync();
         await old.WaitForAsync("warm");
         var job = runsOnce ? "warm" : "other";
-        await using var next = ShortLease("next", election => election.AddJob(job, runsOnce ? JobSchedule.Once("v2") : Hourly, () => { }));
+        await using var next = CreateWithShortLease("next", election => election.AddJob(job, runsOnce ? JobSchedule.Once("v2") : Hourly, () => { }));
 
         var overlapping = Task.WhenAll(next.WaitForAsync(job), next.WaitForAsync(job));
         await next.UntilLoggedAsync("this node has requested a handover");
@@ -38,9 +38,9 @@ public sealed class WaitForJobTests : IAsyncDisposable
     [Fact]
     public async Task A_replica_resigns_if_the_job_it_took_over_for_fails()
     {
-        await using var old = await ShortLease("old", _ => { }).LeadAsync();
+        await using var old = await CreateWithShortLease("old", _ => { }).LeadAsync();
         var firstTerm = old.Node.Snapshot().Term;
-        await using var next = ShortLease("next", election => election.AddJob("warm", Hourly, () => throw new InvalidOperationException("The cache is full.")));
+        await using var next = CreateWithShortLease("next", election => election.AddJob("warm", Hourly, () => throw new InvalidOperationException("The cache is full.")));
 
         var waiting = next.WaitForAsync("warm");
         await next.UntilLoggedAsync("resigns so that another node can lead, because job 'warm' failed");
@@ -52,8 +52,8 @@ public sealed class WaitForJobTests : IAsyncDisposable
     [Fact]
     public async Task A_replica_logs_the_error_and_requests_no_handover_if_the_job_fails_on_the_leader()
     {
-        await using var leader = await Failing("leader").LeadAsync();
-        await using var follower = Failing("follower");
+        await using var leader = await CreateFailing("leader").LeadAsync();
+        await using var follower = CreateFailing("follower");
 
         _ = follower.WaitForAsync("seed");
         await follower.UntilLoggedAsync("it failed on leader: The database is read-only.");
@@ -61,7 +61,7 @@ public sealed class WaitForJobTests : IAsyncDisposable
 
         Assert.DoesNotContain(follower.Log, line => line.Contains("handover", StringComparison.Ordinal));
 
-        Replica Failing(string node) => new(node, _store, election => election.AddJob("seed", JobSchedule.Once("v1"), () => throw new InvalidOperationException("The database is read-only.")));
+        Replica CreateFailing(string node) => new(node, _store, election => election.AddJob("seed", JobSchedule.Once("v1"), () => throw new InvalidOperationException("The database is read-only.")));
     }
 
     [Fact]
@@ -107,5 +107,5 @@ public sealed class WaitForJobTests : IAsyncDisposable
     /// Creates a replica with a short lease, because a leader yields to a handover request only after the first lease
     /// duration of its term.
     /// </summary>
-    private Replica ShortLease(string node, Action<ElectionBuilder> add) => new(node, _store, add, options => options.LeaseDuration = TimeSpan.FromSeconds(3));
+    private Replica CreateWithShortLease(string node, Action<ElectionBuilder> add) => new(node, _store, add, options => options.LeaseDuration = TimeSpan.FromSeconds(3));
 }

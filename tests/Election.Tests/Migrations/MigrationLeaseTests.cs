@@ -21,7 +21,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     {
         await using var old = await HealthyLeaderAsync();
         var term = old.Node.Leadership!;
-        await using var next = New("next", Breakable, options => options.Priority = 5);
+        await using var next = CreateReplica("next", Breakable, options => options.Priority = 5);
 
         var waiting = next.WaitForAsync();
         await next.UntilLoggedAsync("the last attempt failed and will be retried: A column has nulls.");
@@ -39,8 +39,8 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     public async Task A_slow_migration_delays_no_failover_and_is_cancelled_and_released_by_a_stop()
     {
         await using var old = await HealthyLeaderAsync();
-        await using var standby = await New("standby", Healthy).StartAsync();
-        await using var next = New("next", election => election.AddMigrations<IServiceProvider>((_, stopping) =>
+        await using var standby = await CreateReplica("standby", Healthy).StartAsync();
+        await using var next = CreateReplica("next", election => election.AddMigrations<IServiceProvider>((_, stopping) =>
         {
             _journal.Write("slow");
             return Task.Delay(Timeout.Infinite, stopping);
@@ -53,7 +53,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
         await next.Node.StopAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        await using var fixedBuild = New("fixed", election => election.AddStep(() => { }));
+        await using var fixedBuild = CreateReplica("fixed", election => election.AddStep(() => { }));
         await fixedBuild.WaitForAsync();
     }
 
@@ -62,7 +62,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     {
         for (var start = 1; start <= 2; start++)
         {
-            await using var replica = New("one", election => election.AddStep(() => _journal.Write("migrate")));
+            await using var replica = CreateReplica("one", election => election.AddStep(() => _journal.Write("migrate")));
             await replica.WaitForAsync();
             await replica.WaitForAsync();
             Assert.Equal(start, _journal.Count("migrate"));
@@ -74,7 +74,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     {
         await using var blocker = new Candidate("shop.migrations", _store, new ElectionOptions { NodeId = "blocker", LeaseDuration = TimeSpan.FromMinutes(5) });
         await blocker.UntilLeadingAsync();
-        var replicas = Enumerable.Range(1, 10).Select(i => New($"n{i}", election => election.AddStep(() => _journal.Write("migrate")))).ToList();
+        var replicas = Enumerable.Range(1, 10).Select(i => CreateReplica($"n{i}", election => election.AddStep(() => _journal.Write("migrate")))).ToList();
         var waits = replicas.ConvertAll(replica => replica.WaitForAsync());
         await Task.WhenAll(replicas.Select(replica => replica.UntilLoggedAsync("blocker holds the migration lease")));
 
@@ -88,7 +88,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task Steps_run_in_order_and_a_versioned_step_that_succeeded_is_never_repeated()
     {
-        await using var replica = New("one", election => election
+        await using var replica = CreateReplica("one", election => election
             .AddStep(() => _journal.Write("users"), "1")
             .AddStep(() => _journal.Write("shop"))
             .AddStep(
@@ -110,7 +110,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     {
         var done = new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "v1", Runs = 1 };
         await _store.WriteAsync(new Term(Replica.Election, new CandidateId("old", "gone"), 1), "jobs/migrations", done.ToJson(), default);
-        await using var replica = New("one", Healthy);
+        await using var replica = CreateReplica("one", Healthy);
 
         await replica.WaitForAsync();
 
@@ -120,7 +120,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task A_leader_that_never_waits_migrates_before_its_work_and_mirrors_the_success_for_earlier_releases()
     {
-        await using var replica = await New("one", Healthy, options => options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function")))).StartAsync();
+        await using var replica = await CreateReplica("one", Healthy, options => options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function")))).StartAsync();
 
         await Task.WhenAll(_journal.UntilAsync("one works"), _journal.UntilAsync("function"));
 
@@ -133,8 +133,8 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     public async Task A_leader_whose_first_migration_fails_resigns_for_a_build_that_has_succeeded()
     {
         await (await HealthyLeaderAsync()).DisposeAsync();
-        await using var next = await New("next", Breakable, options => options.LeaseDuration = TimeSpan.FromSeconds(5)).LeadAsync();
-        await using var old = await New("survivor", Healthy).StartAsync();
+        await using var next = await CreateReplica("next", Breakable, options => options.LeaseDuration = TimeSpan.FromSeconds(5)).LeadAsync();
+        await using var old = await CreateReplica("survivor", Healthy).StartAsync();
 
         await _journal.UntilAsync("survivor works");
 
@@ -145,10 +145,10 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task A_leader_with_a_recorded_success_works_while_its_database_is_unavailable()
     {
-        await using (var first = New("first", election => election.AddStep(() => { })))
+        await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
             await first.WaitForAsync();
 
-        await using var second = await New("second", election => election.AddStep(() => throw new TimeoutException())).StartAsync();
+        await using var second = await CreateReplica("second", election => election.AddStep(() => throw new TimeoutException())).StartAsync();
 
         await _journal.UntilAsync("second works");
     }
@@ -156,9 +156,9 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task A_replica_with_a_recorded_success_leads_after_its_wait_was_cancelled()
     {
-        await using (var first = New("first", election => election.AddStep(() => { })))
+        await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
             await first.WaitForAsync();
-        await using var second = New("second", election => election.AddStep(() => throw new TimeoutException()));
+        await using var second = CreateReplica("second", election => election.AddStep(() => throw new TimeoutException()));
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second.Node.WaitForJobAsync("migrations", new CancellationToken(true)));
         await second.StartAsync();
@@ -169,7 +169,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task CampaignAsync_returns_only_after_the_migrations()
     {
-        await using var replica = New("one", Breakable);
+        await using var replica = CreateReplica("one", Breakable);
         var campaign = replica.Node.CampaignAsync();
         await replica.UntilLoggedAsync("will be retried");
         Assert.False(campaign.IsCompleted);
@@ -185,7 +185,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
         var term = new Term(Replica.Election, new CandidateId("old", "gone"), 1);
         await _store.WriteAsync(term, "jobs/migrations", new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "2" }.ToJson(), default);
         await _store.WriteAsync(term, "jobs/migrations/versions", JobRecord.ToJson(["1", "2"]), default);
-        await using var replica = New("one", election => election.AddStep(() => _journal.Write("shop"), "2").AddStep(() => _journal.Write("users"), "1"));
+        await using var replica = CreateReplica("one", election => election.AddStep(() => _journal.Write("shop"), "2").AddStep(() => _journal.Write("users"), "1"));
 
         await replica.WaitForAsync();
 
@@ -195,7 +195,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task An_observer_logs_why_it_waits_and_never_migrates()
     {
-        await using var observer = New("observer", Healthy, options => options.Observer = true);
+        await using var observer = CreateReplica("observer", Healthy, options => options.Observer = true);
         var waiting = observer.WaitForAsync();
         await observer.UntilLoggedAsync("this node is an observer and never migrates");
         Assert.Empty(_journal.Lines);
@@ -221,10 +221,10 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task An_election_of_the_application_with_the_derived_name_does_not_block_the_migrations()
     {
-        await using var replica = await New("one", election =>
+        await using var replica = await CreateReplica("one", election =>
         {
             Healthy(election);
-            election.Services.AddElection("shop.migrations", options => options.Rehearses = false).UseStore(_store);
+            election.Services.AddElection("shop.migrations", options => options.WarmUp = false).UseStore(_store);
         }).StartAsync();
         await replica.Host.GetElection("shop.migrations").UntilLeadingAsync();
 
@@ -253,11 +253,11 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
 
     private async Task<Replica> HealthyLeaderAsync()
     {
-        var replica = await New("old", Healthy).LeadAsync();
+        var replica = await CreateReplica("old", Healthy).LeadAsync();
         await _journal.UntilAsync("old works");
         return replica;
     }
 
-    private Replica New(string node, Action<ElectionBuilder> addMigrations, Action<ElectionOptions>? configure = null) => new(
+    private Replica CreateReplica(string node, Action<ElectionBuilder> addMigrations, Action<ElectionOptions>? configure = null) => new(
         node, _store, election => addMigrations(election.AddJob($"work-of-{node}", JobSchedule.Every(TimeSpan.FromHours(1)), () => _journal.Write($"{node} works"))), configure);
 }

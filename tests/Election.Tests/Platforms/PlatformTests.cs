@@ -37,7 +37,7 @@ public sealed class PlatformTests
     [InlineData("smbfs", true)]
     [InlineData("afpfs", true)]
     [InlineData("webdav", true)]
-    public void The_network_file_systems_of_macOS_are_recognized(string type, bool isNetwork) => Assert.Equal(isNetwork, NetworkFolder.Is(type));
+    public void The_network_file_systems_of_macOS_are_recognized(string type, bool isNetwork) => Assert.Equal(isNetwork, NetworkFolder.IsNetworkType(type));
 
     [Theory]
     [InlineData("web-1.shop_a", "web-1.shop_a")]

@@ -23,7 +23,7 @@ public sealed class SharedFileTests : FolderFixture
 
     [Fact]
     public void A_folder_below_a_file_is_reported_as_unusable() =>
-        Assert.Contains("cannot be used", FileStore.WhyUnusable(Path.Combine(Create("file", ""), "locks")), StringComparison.Ordinal);
+        Assert.Contains("cannot be used", FileStore.FindFolderProblem(Path.Combine(Create("file", ""), "locks")), StringComparison.Ordinal);
 
     [Fact]
     public void A_missing_file_or_directory_reads_as_null()
@@ -71,7 +71,7 @@ public sealed class SharedFileTests : FolderFixture
         {
             for (var version = 1; version <= 100; version++)
             {
-                Assert.True(await read.WaitAsync(Bound));
+                Assert.True(await read.WaitAsync(WaitTimeout));
                 layout.Replace(path, $"version {version}.");
             }
         });
@@ -91,26 +91,26 @@ public sealed class SharedFileTests : FolderFixture
     [Fact]
     public async Task An_old_term_file_that_cannot_be_deleted_does_not_prevent_later_terms()
     {
-        var store = NewStore();
-        await store.ReleaseAsync((await Acquire(store, Stand("node-1"))).Term, Ending);
-        using var scanner = new FileStream(Directory.GetFiles(SeatFolder, "*.term").Single(), FileMode.Open, FileAccess.Read, FileShare.Read);
+        var store = CreateStore();
+        await store.ReleaseAsync((await Acquire(store, CreateCandidacy("node-1"))).Term, TestCancellation);
+        using var scanner = new FileStream(Directory.GetFiles(LeaseDirectory, "*.term").Single(), FileMode.Open, FileAccess.Read, FileShare.Read);
 
         for (var term = 0; term < 12; term++)
-            await store.ReleaseAsync((await Acquire(store, Stand("node-1"))).Term, Ending);
+            await store.ReleaseAsync((await Acquire(store, CreateCandidacy("node-1"))).Term, TestCancellation);
     }
 
     [Fact]
     public async Task A_renewal_fails_without_leftovers_while_a_scanner_holds_the_term_file_and_succeeds_afterwards()
     {
         Assert.SkipUnless(OperatingSystem.IsWindows(), "Only Windows lets a reader prevent a rename.");
-        var store = NewStore();
-        var term = (await Acquire(store, Stand("node-1"))).Term;
+        var store = CreateStore();
+        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
 
-        using (new FileStream(Directory.GetFiles(SeatFolder, "*.term").Single(), FileMode.Open, FileAccess.Read, FileShare.Read))
-            await Assert.ThrowsAsync<StoreUnavailableException>(async () => await store.RenewAsync(term, LongLease, Ending));
+        using (new FileStream(Directory.GetFiles(LeaseDirectory, "*.term").Single(), FileMode.Open, FileAccess.Read, FileShare.Read))
+            await Assert.ThrowsAsync<StoreUnavailableException>(async () => await store.RenewAsync(term, LongLease, TestCancellation));
 
         Assert.Empty(Directory.GetFiles(Path.Combine(Layout.Root, "tmp")));
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
     }
 
     [Fact]

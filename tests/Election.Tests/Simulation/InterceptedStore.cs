@@ -24,13 +24,13 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
     public Task ListWaitsFor { get; set; } = Task.CompletedTask;
 
     /// <summary>When set, calls throw this exception, except for listing members and the log operations.</summary>
-    public Exception? Away { get; set; }
+    public Exception? Failure { get; set; }
 
     /// <summary>Whether heartbeats never complete.</summary>
-    public bool StandsStill { get; set; }
+    public bool HeartbeatsHang { get; set; }
 
     /// <summary>When set, supplies the result of heartbeats instead of the store.</summary>
-    public Func<Member, IReadOnlyList<Member>>? Recalls { get; set; }
+    public Func<Member, IReadOnlyList<Member>>? HeartbeatResult { get; set; }
 
     public int Renewals { get; private set; }
 
@@ -44,7 +44,7 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
 
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
-        ThrowIfAway();
+        ThrowIfFailing();
         Candidacy = candidacy;
         return OnAcquire is { } fault
             ? await fault(() => store.AcquireAsync(candidacy, cancellationToken))
@@ -54,7 +54,7 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         Renewals++;
-        ThrowIfAway();
+        ThrowIfFailing();
         return OnRenew is { } fault
             ? await fault(() => store.RenewAsync(term, leaseDuration, cancellationToken), cancellationToken)
             : await store.RenewAsync(term, leaseDuration, cancellationToken);
@@ -63,13 +63,13 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
     public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
         OnRelease?.Invoke();
-        ThrowIfAway();
+        ThrowIfFailing();
         return store.ReleaseAsync(term, cancellationToken);
     }
 
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken)
     {
-        ThrowIfAway();
+        ThrowIfFailing();
         var sightings = store.ObserveAsync(election, cancellationToken);
         return OnObserve is { } fault ? fault(sightings) : sightings;
     }
@@ -77,10 +77,10 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
         OnHeartbeat?.Invoke();
-        ThrowIfAway();
-        if (StandsStill)
+        ThrowIfFailing();
+        if (HeartbeatsHang)
             return new ValueTask<IReadOnlyList<Member>>(new TaskCompletionSource<IReadOnlyList<Member>>().Task);
-        return Recalls is { } recalls ? new ValueTask<IReadOnlyList<Member>>(recalls(self)) : store.HeartbeatAsync(self, cancellationToken);
+        return HeartbeatResult is { } heartbeatResult ? new ValueTask<IReadOnlyList<Member>>(heartbeatResult(self)) : store.HeartbeatAsync(self, cancellationToken);
     }
 
     public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
@@ -92,26 +92,26 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
 
     public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
-        ThrowIfAway();
+        ThrowIfFailing();
         return store.LeaveAsync(election, id, cancellationToken);
     }
 
     public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         OnRemoveStale?.Invoke();
-        ThrowIfAway();
+        ThrowIfFailing();
         return store.RemoveStaleAsync(election, nodeTimeout, cancellationToken);
     }
 
     public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
     {
-        ThrowIfAway();
+        ThrowIfFailing();
         return store.ReadAsync(election, prefix, cancellationToken);
     }
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
-        ThrowIfAway();
+        ThrowIfFailing();
         return store.WriteAsync(term, key, value, cancellationToken);
     }
 
@@ -126,9 +126,9 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    private void ThrowIfAway()
+    private void ThrowIfFailing()
     {
-        if (Away is { } away)
-            throw away;
+        if (Failure is { } failure)
+            throw failure;
     }
 }

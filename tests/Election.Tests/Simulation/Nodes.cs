@@ -10,8 +10,8 @@ namespace AspireElection.Tests.Simulation;
 internal sealed class Nodes(SimulatedWorld world, ILogger? log = null)
 {
     public const string Election = "jobs";
-    public static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
-    public static readonly TimeSpan Trust = TimeSpan.FromSeconds(9);
+    public static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan TrustWindow = TimeSpan.FromSeconds(9);
     public static readonly TimeSpan RenewPeriod = TimeSpan.FromSeconds(10) / 3;
 
     private readonly InProcessStore _store = new(world.Clock);
@@ -22,22 +22,22 @@ internal sealed class Nodes(SimulatedWorld world, ILogger? log = null)
     /// <summary>Deletes all data of the store.</summary>
     public void Wipe() => _store.Wipe();
 
-    public (Candidate Candidate, InterceptedStore Way) New(string nodeId, Action<ElectionOptions>? configure = null)
+    public (Candidate Candidate, InterceptedStore Interceptor) New(string nodeId, Action<ElectionOptions>? configure = null)
     {
-        var options = new ElectionOptions { NodeId = nodeId, LeaseDuration = Lease };
+        var options = new ElectionOptions { NodeId = nodeId, LeaseDuration = LeaseDuration };
         configure?.Invoke(options);
-        var way = new InterceptedStore(_store);
-        return (world.NewCandidate(Election, way, options, log, _random), way);
+        var interceptor = new InterceptedStore(_store);
+        return (world.CreateCandidate(Election, interceptor, options, log, _random), interceptor);
     }
 
-    public async Task<(Candidate Candidate, InterceptedStore Way)> StartAsync(string nodeId, Action<ElectionOptions>? configure = null)
+    public async Task<(Candidate Candidate, InterceptedStore Interceptor)> StartAsync(string nodeId, Action<ElectionOptions>? configure = null)
     {
         var node = New(nodeId, configure);
         await node.Candidate.StartAsync();
         return node;
     }
 
-    public async Task<(Candidate Candidate, InterceptedStore Way)> LeaderAsync(string nodeId, Action<ElectionOptions>? configure = null)
+    public async Task<(Candidate Candidate, InterceptedStore Interceptor)> LeaderAsync(string nodeId, Action<ElectionOptions>? configure = null)
     {
         var node = New(nodeId, configure);
         await node.Candidate.UntilLeadingAsync();

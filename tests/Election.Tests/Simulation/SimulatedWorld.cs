@@ -46,22 +46,22 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     }
 
     /// <summary>Waits in simulated time.</summary>
-    public Task PassAsync(TimeSpan duration) => Task.Delay(duration, Clock);
+    public Task DelayAsync(TimeSpan duration) => Task.Delay(duration, Clock);
 
     /// <summary>Creates a candidate that is stopped when the test ends, even if faults are still active.</summary>
-    public Candidate NewCandidate(string election, IElectionStore store, ElectionOptions options, ILogger? log, Random random)
+    public Candidate CreateCandidate(string election, IElectionStore store, ElectionOptions options, ILogger? log, Random random)
     {
         _candidates.Add(new Candidate(election, store, options, log, Clock, Threads, random));
         return _candidates[^1];
     }
 
     /// <summary>Waits in simulated time until the condition holds; fails after <paramref name="limit"/>.</summary>
-    public async Task UntilAsync(Func<bool> condition, TimeSpan limit, string what, TimeSpan? step = null)
+    public async Task UntilAsync(Func<bool> condition, TimeSpan limit, string description, TimeSpan? step = null)
     {
         var end = Clock.Now + limit.Ticks;
         while (!condition())
         {
-            Assert.True(Clock.Now < end, $"Timed out after {limit} waiting for: {what}");
+            Assert.True(Clock.Now < end, $"Timed out after {limit} waiting for: {description}");
             await Task.Delay(step ?? TimeSpan.FromMilliseconds(1), Clock);
         }
     }
@@ -101,9 +101,9 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     /// <summary>Runs the core's threads inline. Deadlines are timers that recheck the clock when they fire.</summary>
     private sealed class InlineThreads(SimulatedWorld world) : ElectionThreads
     {
-        public override void WatchDeadline(IDeadline deadline, TimeSpan slice) => _ = WatchAsync(deadline);
+        public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) => _ = WatchAsync(deadline);
 
-        public override ConfiguredTaskAwaitable OffTheCallerAsync() => Task.CompletedTask.ConfigureAwait(true);
+        public override ConfiguredTaskAwaitable YieldAsync() => Task.CompletedTask.ConfigureAwait(true);
 
         public override void Cancel(CancellationTokenSource source) => world.Post(
             _ =>
@@ -123,11 +123,11 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
 
         private async Task WatchAsync(IDeadline deadline)
         {
-            while (deadline.EndDueAt is var until && until != long.MinValue)
+            while (deadline.ExpiresAt is var until && until != long.MinValue)
             {
                 if (world.Clock.Now >= until)
                 {
-                    deadline.EndOnTime();
+                    deadline.Expire();
                     return;
                 }
 

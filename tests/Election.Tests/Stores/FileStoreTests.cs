@@ -11,13 +11,13 @@ public sealed class FileStoreTests : FolderFixture
     public async Task Leases_and_tokens_are_correct_when_the_clocks_of_processes_disagree()
     {
         var (ahead, behind) = (new OffsetClock(TimeSpan.FromDays(9), TimeSpan.FromHours(5)), new OffsetClock(default, -TimeSpan.FromHours(5)));
-        var (one, two) = (NewStore(ahead), NewStore(behind));
+        var (one, two) = (CreateStore(ahead), CreateStore(behind));
         var sent = BootClock.Instance.GetTimestamp();
-        var first = await Campaign(one, Stand("node-1", lease: TimeSpan.FromSeconds(0.5))).WaitAsync(Bound);
-        var second = await Campaign(two, Stand("node-2", lease: TimeSpan.FromSeconds(0.5))).WaitAsync(Bound);
+        var first = await Campaign(one, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(0.5))).WaitAsync(WaitTimeout);
+        var second = await Campaign(two, CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(0.5))).WaitAsync(WaitTimeout);
         Assert.True(BootClock.Instance.GetElapsedTime(sent) >= TimeSpan.FromSeconds(0.5), "The lease expired early, so its expiry depends on a wall clock.");
         Assert.True(second.Term.Token > first.Term.Token);
-        var third = await Campaign(one, Stand("node-3", lease: TimeSpan.FromSeconds(0.5))).WaitAsync(Bound);
+        var third = await Campaign(one, CreateCandidacy("node-3", leaseDuration: TimeSpan.FromSeconds(0.5))).WaitAsync(WaitTimeout);
         Assert.True(third.Term.Token > second.Term.Token);
     }
 
@@ -26,13 +26,13 @@ public sealed class FileStoreTests : FolderFixture
     [InlineData("{\"version\":1,\"tok")]
     [InlineData("{}")]
     [InlineData("null")]
-    public async Task An_incomplete_term_file_of_a_crashed_process_blocks_acquisition_for_one_lease_duration(string left)
+    public async Task An_incomplete_term_file_of_a_crashed_process_blocks_acquisition_for_one_lease_duration(string content)
     {
-        Directory.CreateDirectory(SeatFolder);
-        File.WriteAllText(TermFile(7), left);
-        var began = BootClock.Instance.GetTimestamp();
-        var grant = await Campaign(NewStore(), Stand("node-1", lease: TimeSpan.FromSeconds(0.3))).WaitAsync(Bound);
-        Assert.True(BootClock.Instance.GetElapsedTime(began, grant.AnchoredAt) >= TimeSpan.FromSeconds(0.3));
+        Directory.CreateDirectory(LeaseDirectory);
+        File.WriteAllText(TermFile(7), content);
+        var startedAt = BootClock.Instance.GetTimestamp();
+        var grant = await Campaign(CreateStore(), CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(0.3))).WaitAsync(WaitTimeout);
+        Assert.True(BootClock.Instance.GetElapsedTime(startedAt, grant.AnchoredAt) >= TimeSpan.FromSeconds(0.3));
         Assert.True(File.Exists(TermFile(8)));
     }
 
@@ -45,12 +45,12 @@ public sealed class FileStoreTests : FolderFixture
     [InlineData("ext3", false)]
     [InlineData("overlayfs", false)]
     [InlineData("", false)]
-    public void A_folder_on_a_network_file_system_is_rejected(string type, bool refused)
+    public void A_folder_on_a_network_file_system_is_rejected(string type, bool isRejected)
     {
         var folder = new StoreFolder(Folder, BootClock.Instance) { TypeOf = _ => type };
-        var trouble = Record.Exception(() => folder.Use(() => true));
-        Assert.Equal(refused ? $"the election folder '{folder.Root}' is on a network file system ({type}), over which two nodes could lead. "
-            + "Choose a folder on a disk of this machine, or another store." : null, trouble?.Message);
+        var exception = Record.Exception(() => folder.Use(() => true));
+        Assert.Equal(isRejected ? $"the election folder '{folder.Root}' is on a network file system ({type}), which could cause two leaders. "
+            + "Choose a folder on a local disk, or another store." : null, exception?.Message);
     }
 
     [Fact]
@@ -58,63 +58,63 @@ public sealed class FileStoreTests : FolderFixture
     public void The_default_folder_is_private_to_the_user_and_must_not_be_a_symbolic_link()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no Unix file modes.");
-        var own = Path.Combine(Folder, "own");
-        OwnFolder.Ensure(own);
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(own));
-        File.SetUnixFileMode(own, File.GetUnixFileMode(own) | UnixFileMode.OtherWrite);
-        OwnFolder.Ensure(own);
-        Assert.False(File.GetUnixFileMode(own).HasFlag(UnixFileMode.OtherWrite));
-        var link = Directory.CreateSymbolicLink(Path.Combine(Folder, "link"), own).FullName;
-        Assert.Contains($"'{link}' is a link", Assert.Throws<StoreUnavailableException>(() => OwnFolder.Ensure(link)).Message, StringComparison.Ordinal);
+        var privateFolder = Path.Combine(Folder, "own");
+        PrivateFolder.Ensure(privateFolder);
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(privateFolder));
+        File.SetUnixFileMode(privateFolder, File.GetUnixFileMode(privateFolder) | UnixFileMode.OtherWrite);
+        PrivateFolder.Ensure(privateFolder);
+        Assert.False(File.GetUnixFileMode(privateFolder).HasFlag(UnixFileMode.OtherWrite));
+        var link = Directory.CreateSymbolicLink(Path.Combine(Folder, "link"), privateFolder).FullName;
+        Assert.Contains($"'{link}' is a link", Assert.Throws<StoreUnavailableException>(() => PrivateFolder.Ensure(link)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_default_folder_owned_by_another_user_is_rejected()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && !Environment.IsPrivilegedProcess, "Requires Linux and a user other than root.");
-        Assert.Contains("belongs to another user", Assert.Throws<StoreUnavailableException>(() => OwnFolder.Ensure("/usr")).Message, StringComparison.Ordinal);
+        Assert.Contains("belongs to another user", Assert.Throws<StoreUnavailableException>(() => PrivateFolder.Ensure("/usr")).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_waiter_is_notified_of_a_release_without_polling()
     {
-        var (one, two) = (NewStore(), NewStore());
-        var leader = await Campaign(one, Stand("node-1", lease: TimeSpan.FromSeconds(3600))).WaitAsync(Bound);
+        var (one, two) = (CreateStore(), CreateStore());
+        var leader = await Campaign(one, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(3600))).WaitAsync(WaitTimeout);
         // With this lease duration the waiter polls only after minutes, so a timely grant proves that it was notified.
-        var waiting = Campaign(two, Stand("node-2", lease: TimeSpan.FromSeconds(3600)));
+        var waiting = Campaign(two, CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(3600)));
         await UntilWaiting(1);
         await one.ReleaseAsync(leader.Term, default);
-        await waiting.WaitAsync(Bound);
+        await waiting.WaitAsync(WaitTimeout);
     }
 
     [Fact]
     public async Task A_dead_waiter_is_skipped_and_its_file_is_deleted()
     {
-        var store = NewStore();
-        var leader = await Campaign(store, Stand("node-1")).WaitAsync(Bound);
-        var dead = Path.Combine(SeatFolder, "0000000000~node-0~0~1.1.waiter");
+        var store = CreateStore();
+        var leader = await Campaign(store, CreateCandidacy("node-1")).WaitAsync(WaitTimeout);
+        var dead = Path.Combine(LeaseDirectory, "0000000000~node-0~0~1.1.waiter");
         File.WriteAllText(dead, string.Empty);
-        var waiting = Campaign(NewStore(), Stand("node-2"));
+        var waiting = Campaign(CreateStore(), CreateCandidacy("node-2"));
         await UntilWaiting(2);
         var released = BootClock.Instance.GetTimestamp();
         await store.ReleaseAsync(leader.Term, default);
-        Assert.Equal("node-2", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
+        Assert.Equal("node-2", (await waiting.WaitAsync(WaitTimeout)).Term.Candidate.NodeId);
         Assert.False(File.Exists(dead));
-        Assert.True(BootClock.Instance.GetElapsedTime(released) < Bound);
+        Assert.True(BootClock.Instance.GetElapsedTime(released) < WaitTimeout);
     }
 
     [Fact]
     public async Task A_hung_waiter_delays_the_next_waiter_by_one_reservation()
     {
-        var store = NewStore();
-        var leader = await Campaign(store, Stand("node-1")).WaitAsync(Bound);
-        using var hanging = new FileStream(
-            Path.Combine(SeatFolder, "0000000000~node-0~0~1.1.waiter"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
-        var waiting = Campaign(NewStore(), Stand("node-2"));
+        var store = CreateStore();
+        var leader = await Campaign(store, CreateCandidacy("node-1")).WaitAsync(WaitTimeout);
+        using var hungWaiter = new FileStream(
+            Path.Combine(LeaseDirectory, "0000000000~node-0~0~1.1.waiter"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
+        var waiting = Campaign(CreateStore(), CreateCandidacy("node-2"));
         await UntilWaiting(2);
         var released = BootClock.Instance.GetTimestamp();
         await store.ReleaseAsync(leader.Term, default);
-        var grant = await waiting.WaitAsync(Bound);
+        var grant = await waiting.WaitAsync(WaitTimeout);
         Assert.True(BootClock.Instance.GetElapsedTime(released, grant.AnchoredAt) >= TimeSpan.FromMilliseconds(250));
     }
 
@@ -122,23 +122,23 @@ public sealed class FileStoreTests : FolderFixture
     public async Task A_waiter_rejoins_the_queue_after_the_folder_is_wiped_and_waits_for_the_lost_lease()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows cannot move a directory that contains an open file.");
-        var store = NewStore();
-        await Campaign(store, Stand("node-1", lease: TimeSpan.FromSeconds(3))).WaitAsync(Bound);
-        var knowing = new Candidacy("jobs", new CandidateId("node-2", "x"), TimeSpan.FromSeconds(60))
+        var store = CreateStore();
+        await Campaign(store, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(3))).WaitAsync(WaitTimeout);
+        var informed = new Candidacy("jobs", new CandidateId("node-2", "x"), TimeSpan.FromSeconds(60))
         {
             RetryPeriod = TimeSpan.FromMilliseconds(50),
         };
-        var waiting = Campaign(NewStore(), knowing);
+        var waiting = Campaign(CreateStore(), informed);
         await UntilWaiting(1);
         Directory.Move(Layout.Root, Path.Combine(Folder, "wiped"));
         await UntilWaiting(1);
         // The waiter remembers the term that was lost with the folder, so a candidate that never saw that term acquires
         // the lease. Its release does not prove that the lost term has ended.
-        var end = Assert.Single(knowing.KnownTerms).EndsAt;
-        var ignorant = await Campaign(store, Stand("node-3")).WaitAsync(Bound);
+        var end = Assert.Single(informed.KnownTerms).EndsAt;
+        var uninformed = await Campaign(store, CreateCandidacy("node-3")).WaitAsync(WaitTimeout);
         Assert.False(waiting.IsCompleted);
-        await store.ReleaseAsync(ignorant.Term, default);
-        Assert.True((await waiting.WaitAsync(Bound)).AnchoredAt >= end);
+        await store.ReleaseAsync(uninformed.Term, default);
+        Assert.True((await waiting.WaitAsync(WaitTimeout)).AnchoredAt >= end);
     }
 
     [Fact]
@@ -149,14 +149,14 @@ public sealed class FileStoreTests : FolderFixture
         await using var store = new FileStore(file, BootClock.Instance);
         var term = new Term("jobs", new CandidateId("node-1", "x"), 5);
         var member = new Member("jobs", term.Candidate, Role.Follower, 0, null, 0);
-        await Names(() => store.AcquireAsync(Stand("node-1"), default).AsTask());
-        await Names(() => store.HeartbeatAsync(member, default).AsTask());
-        await Names(() => store.WriteAsync(term, "key", "value", default).AsTask());
-        await Names(() => store.ObserveAsync("jobs", default).GetAsyncEnumerator().MoveNextAsync().AsTask());
+        await AssertErrorNamesPathAsync(() => store.AcquireAsync(CreateCandidacy("node-1"), default).AsTask());
+        await AssertErrorNamesPathAsync(() => store.HeartbeatAsync(member, default).AsTask());
+        await AssertErrorNamesPathAsync(() => store.WriteAsync(term, "key", "value", default).AsTask());
+        await AssertErrorNamesPathAsync(() => store.ObserveAsync("jobs", default).GetAsyncEnumerator().MoveNextAsync().AsTask());
 
-        async Task Names(Func<Task> use)
+        async Task AssertErrorNamesPathAsync(Func<Task> operation)
         {
-            var message = (await Assert.ThrowsAsync<StoreUnavailableException>(use)).Message;
+            var message = (await Assert.ThrowsAsync<StoreUnavailableException>(operation)).Message;
             Assert.Contains(file, message, StringComparison.Ordinal);
             Assert.DoesNotContain('\n', message);
         }
@@ -169,7 +169,7 @@ public sealed class FileStoreTests : FolderFixture
     [InlineData("a~b")]
     public async Task An_invalid_election_name_or_node_id_throws_ArgumentException(string name)
     {
-        var store = NewStore();
+        var store = CreateStore();
         await Assert.ThrowsAsync<ArgumentException>(() => store.ListAsync(name, default).AsTask());
         var candidacy = new Candidacy("jobs", new CandidateId(name, "x"), TimeSpan.FromSeconds(1));
         await Assert.ThrowsAsync<ArgumentException>(() => store.AcquireAsync(candidacy, default).AsTask());
@@ -178,25 +178,25 @@ public sealed class FileStoreTests : FolderFixture
     [Fact]
     public void Stores_in_one_process_share_one_folder_watcher()
     {
-        Directory.CreateDirectory(SeatFolder);
-        var (one, two) = (FolderWatch.Rent(Layout.Seats), FolderWatch.Rent(Layout.Seats));
+        Directory.CreateDirectory(LeaseDirectory);
+        var (one, two) = (FolderWatch.Rent(Layout.Leases), FolderWatch.Rent(Layout.Leases));
         Assert.Same(one, two);
         one.Return();
         two.Return();
-        var anew = FolderWatch.Rent(Layout.Seats);
-        Assert.NotSame(one, anew);
-        anew.Return();
+        var recreated = FolderWatch.Rent(Layout.Leases);
+        Assert.NotSame(one, recreated);
+        recreated.Return();
     }
 
     [Fact]
     public async Task Disposing_the_store_fails_pending_acquires_and_removes_their_queue_entries()
     {
-        await Campaign(NewStore(), Stand("node-1")).WaitAsync(Bound);
-        var store = NewStore();
-        var waiting = Campaign(store, Stand("node-2"));
+        await Campaign(CreateStore(), CreateCandidacy("node-1")).WaitAsync(WaitTimeout);
+        var store = CreateStore();
+        var waiting = Campaign(store, CreateCandidacy("node-2"));
         await UntilWaiting(1);
         await store.DisposeAsync();
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Bound));
-        Assert.Empty(Directory.GetFiles(SeatFolder, "*.waiter"));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(WaitTimeout));
+        Assert.Empty(Directory.GetFiles(LeaseDirectory, "*.waiter"));
     }
 }

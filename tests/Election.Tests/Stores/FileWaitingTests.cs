@@ -15,42 +15,42 @@ public sealed class FileWaitingTests : FolderFixture
     {
         // The folder does not exist yet, so the process-wide watch receives no events, as on a system that has run out
         // of file watchers.
-        var deaf = FolderWatch.Rent(Layout.Seats);
+        var inactiveWatch = FolderWatch.Rent(Layout.Leases);
         try
         {
-            var store = NewStore();
-            var leader = await Campaign(store, Stand("node-1"));
-            await using var watching = NewStore().ObserveAsync("jobs", default).GetAsyncEnumerator();
-            Assert.True(await watching.MoveNextAsync().AsTask().WaitAsync(Bound));
+            var store = CreateStore();
+            var leader = await Campaign(store, CreateCandidacy("node-1"));
+            await using var watching = CreateStore().ObserveAsync("jobs", default).GetAsyncEnumerator();
+            Assert.True(await watching.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
             Assert.Equal(leader.Term.Token, watching.Current.Leader?.Term);
             var next = watching.MoveNextAsync().AsTask();
-            var waiting = Campaign(NewStore(), new Candidacy("jobs", new CandidateId("node-2", "x"), TimeSpan.FromSeconds(60))
+            var waiting = Campaign(CreateStore(), new Candidacy("jobs", new CandidateId("node-2", "x"), TimeSpan.FromSeconds(60))
             {
                 RetryPeriod = TimeSpan.FromMilliseconds(50),
             });
             await UntilWaiting(1);
             await store.ReleaseAsync(leader.Term, default);
-            Assert.Equal("node-2", (await waiting.WaitAsync(Bound)).Term.Candidate.NodeId);
-            Assert.True(await next.WaitAsync(Bound));
+            Assert.Equal("node-2", (await waiting.WaitAsync(WaitTimeout)).Term.Candidate.NodeId);
+            Assert.True(await next.WaitAsync(WaitTimeout));
         }
         finally
         {
-            deaf.Return();
+            inactiveWatch.Return();
         }
     }
 
     [Fact]
     public async Task When_a_lease_expires_the_second_waiter_waits_one_time_slot_for_the_first()
     {
-        var lease = TimeSpan.FromSeconds(1);
-        var silent = await Campaign(NewStore(), Stand("node-1", lease: TimeSpan.FromSeconds(1)));
+        var leaseDuration = TimeSpan.FromSeconds(1);
+        var unresponsive = await Campaign(CreateStore(), CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(1)));
         // Simulates a suspended process at the head of the queue: its file lock shows that it is alive, but it never
         // acquires the lease.
         using var first = new FileStream(
-            Path.Combine(SeatFolder, "0000000000~node-0~0~1.1.waiter"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
-        var second = await Campaign(NewStore(), Stand("node-2", lease: TimeSpan.FromSeconds(1))).WaitAsync(Bound);
-        var slot = lease / 4 / 5;
-        Assert.True(second.AnchoredAt >= silent.AnchoredAt + (lease + slot).ToTicksOf(BootClock.Instance), "The second waiter did not wait for the first.");
+            Path.Combine(LeaseDirectory, "0000000000~node-0~0~1.1.waiter"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
+        var second = await Campaign(CreateStore(), CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(1))).WaitAsync(WaitTimeout);
+        var slot = leaseDuration / 4 / 5;
+        Assert.True(second.AnchoredAt >= unresponsive.AnchoredAt + (leaseDuration + slot).ToTicksOf(BootClock.Instance), "The second waiter did not wait for the first.");
     }
 
     [Fact]
@@ -58,24 +58,24 @@ public sealed class FileWaitingTests : FolderFixture
     {
         // Reproduces history 66742: a renewal that the operating system delayed was written with a higher number than
         // the term that had started in the meantime.
-        var lease = TimeSpan.FromSeconds(1);
-        var (one, two) = (NewStore(), NewStore());
-        var old = Stand("node-1", lease: TimeSpan.FromSeconds(1));
+        var leaseDuration = TimeSpan.FromSeconds(1);
+        var (one, two) = (CreateStore(), CreateStore());
+        var old = CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(1));
         await Campaign(one, old);
-        var heldUp = await File.ReadAllTextAsync(LastTerm());
-        File.Delete(LastTerm());
-        await Campaign(two, Stand("node-2", lease: TimeSpan.FromSeconds(1)));
+        var delayedRecord = await File.ReadAllTextAsync(GetLastTermFile());
+        File.Delete(GetLastTermFile());
+        await Campaign(two, CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(1)));
         var written = BootClock.Instance.GetTimestamp();
-        await File.WriteAllTextAsync(TermFile(NumberOf(LastTerm()) + 2), heldUp.Replace("\"version\":1", "\"version\":2", StringComparison.Ordinal));
-        var next = await Campaign(one, old).WaitAsync(Bound);
-        Assert.True(next.AnchoredAt >= written + lease.ToTicksOf(BootClock.Instance), "The candidate acquired the lease while another node still held it.");
+        await File.WriteAllTextAsync(TermFile(GetTermNumber(GetLastTermFile()) + 2), delayedRecord.Replace("\"version\":1", "\"version\":2", StringComparison.Ordinal));
+        var next = await Campaign(one, old).WaitAsync(WaitTimeout);
+        Assert.True(next.AnchoredAt >= written + leaseDuration.ToTicksOf(BootClock.Instance), "The candidate acquired the lease while another node still held it.");
     }
 
     [Fact]
     public async Task Files_held_open_by_a_suspended_process_do_not_block_renewal_heartbeat_write_or_failover()
     {
-        var (one, two) = (NewStore(), NewStore());
-        var leader = await Campaign(one, Stand("node-1", lease: TimeSpan.FromSeconds(0.5)));
+        var (one, two) = (CreateStore(), CreateStore());
+        var leader = await Campaign(one, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(0.5)));
         var member = new Member("jobs", leader.Term.Candidate, Role.Leader, 0, null, 1);
         await one.HeartbeatAsync(member, default);
         await one.WriteAsync(leader.Term, "key", "1", default);
@@ -91,7 +91,7 @@ public sealed class FileWaitingTests : FolderFixture
         Assert.Equal(RenewAnswer.Renewed, await one.RenewAsync(leader.Term, TimeSpan.FromSeconds(0.5), default));
         await one.HeartbeatAsync(member, default);
         await one.WriteAsync(leader.Term, "key", "2", default);
-        var next = await Campaign(two, Stand("node-2")).WaitAsync(Bound);
+        var next = await Campaign(two, CreateCandidacy("node-2")).WaitAsync(WaitTimeout);
         await two.WriteAsync(next.Term, "key", "3", default);
         Assert.Equal("3", (await one.ReadAsync("jobs", "key", default))["key"]);
         foreach (var file in held)
@@ -104,7 +104,7 @@ public sealed class FileWaitingTests : FolderFixture
     [InlineData("con", "CON")]
     public void Names_that_differ_only_by_case_get_distinct_paths_on_a_case_insensitive_file_system(string one, string other)
     {
-        foreach (var path in (Func<string, string>[])[Layout.SeatOf, Layout.MembersOf, Layout.LedgerOf])
+        foreach (var path in (Func<string, string>[])[Layout.LeaseOf, Layout.MembersOf, Layout.LedgerOf])
             Assert.NotEqual(path(one), path(other), StringComparer.OrdinalIgnoreCase);
     }
 
@@ -116,13 +116,13 @@ public sealed class FileWaitingTests : FolderFixture
     [InlineData("tmp")]
     public void An_election_name_never_maps_to_a_device_a_parent_directory_or_a_store_file(string name)
     {
-        var file = Path.GetFileName(Layout.SeatOf(name));
+        var file = Path.GetFileName(Layout.LeaseOf(name));
         Assert.StartsWith("e-", file, StringComparison.Ordinal);
-        Assert.Equal(Layout.Seats, Path.GetDirectoryName(Layout.SeatOf(name)));
+        Assert.Equal(Layout.Leases, Path.GetDirectoryName(Layout.LeaseOf(name)));
         Assert.DoesNotContain(Path.GetExtension(file), (string[])[".term", ".waiter", ".member", ".ledger", ".fence"]);
     }
 
-    private string LastTerm() => Directory.GetFiles(SeatFolder, "*.term").Max(StringComparer.Ordinal)!;
+    private string GetLastTermFile() => Directory.GetFiles(LeaseDirectory, "*.term").Max(StringComparer.Ordinal)!;
 
-    private static long NumberOf(string file) => long.Parse(Path.GetFileNameWithoutExtension(file), CultureInfo.InvariantCulture);
+    private static long GetTermNumber(string file) => long.Parse(Path.GetFileNameWithoutExtension(file), CultureInfo.InvariantCulture);
 }

@@ -5,11 +5,11 @@ using AspireElection.Timing;
 namespace AspireElection.Stores;
 
 /// <summary>Base class that gives each test a separate temporary folder and exposes the store's paths in it.</summary>
-public abstract class FolderFixture() : StoreFacts("jobs")
+public abstract class FolderFixture() : StoreTestBase("jobs")
 {
     protected string Folder { get; } = Directory.CreateTempSubdirectory("file-store-").FullName;
 
-    protected string SeatFolder => Layout.SeatOf(Election);
+    protected string LeaseDirectory => Layout.LeaseOf(Election);
 
     internal StoreFolder Layout => new(Folder, BootClock.Instance);
 
@@ -19,10 +19,10 @@ public abstract class FolderFixture() : StoreFacts("jobs")
         SharedFile.Retry(() => Directory.Delete(Folder, recursive: true));
     }
 
-    protected FileStore NewStore(TimeProvider? clock = null) => Keep(new FileStore(Folder, clock ?? Clock));
+    protected FileStore CreateStore(TimeProvider? clock = null) => DisposeAfterTest(new FileStore(Folder, clock ?? Clock));
 
-    protected string TermFile(long number) => Path.Combine(SeatFolder, $"{number:D16}.term");
+    protected string TermFile(long number) => Path.Combine(LeaseDirectory, $"{number:D16}.term");
 
     protected Task UntilWaiting(int count) =>
-        Until(() => Directory.Exists(SeatFolder) && Directory.GetFiles(SeatFolder, "*.waiter").Length == count, $"{count} candidates are in the wait queue");
+        Until(() => Directory.Exists(LeaseDirectory) && Directory.GetFiles(LeaseDirectory, "*.waiter").Length == count, $"{count} candidates are in the wait queue");
 }

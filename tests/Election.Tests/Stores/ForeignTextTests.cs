@@ -11,10 +11,10 @@ public sealed class ForeignTextTests
     [InlineData("a\r\nb\u001b[31m", @"a\u000d\u000ab\u001b[31m")]
     [InlineData("\u202egnp.exe\u2066", @"\u202egnp.exe\u2066")]
     [InlineData("12345678901234567890ü", "1234567890123456789…")]
-    public void Untrusted_text_is_escaped_and_truncated_to_a_single_line(string text, string shown)
+    public void Untrusted_text_is_escaped_and_truncated_to_a_single_line(string text, string expected)
     {
-        Assert.Equal(shown, ForeignText.Line(text, longest: 20 + (text.Length < 21 ? 100 : 0)));
-        Assert.Equal(shown, ForeignText.Line(shown));
+        Assert.Equal(expected, UntrustedText.Line(text, maxLength: 20 + (text.Length < 21 ? 100 : 0)));
+        Assert.Equal(expected, UntrustedText.Line(expected));
     }
 
     [Fact]

@@ -15,33 +15,33 @@ public sealed class InProcessTests
     public async Task A_paused_successor_loses_its_reservation_to_the_next_waiter()
     {
         await using var store = new InProcessStore(_clock);
-        var leader = await store.AcquireAsync(Stand("node-1"), default);
+        var leader = await store.AcquireAsync(CreateCandidacy("node-1"), default);
         var (paused, running) = (new Node(), new Node());
-        var best = paused.Run(() => store.AcquireAsync(Stand("node-2", priority: 9), default).AsTask());
-        var next = running.Run(() => store.AcquireAsync(Stand("node-3"), default).AsTask());
+        var preferred = paused.Run(() => store.AcquireAsync(CreateCandidacy("node-2", priority: 9), default).AsTask());
+        var next = running.Run(() => store.AcquireAsync(CreateCandidacy("node-3"), default).AsTask());
         await store.ReleaseAsync(leader.Term, default);
         running.Pump();
         Assert.False(next.IsCompleted, "The lease must be reserved for the waiter with the highest priority.");
         var released = _clock.Now;
-        Pass(TimeSpan.FromMilliseconds(250), running);
+        Advance(TimeSpan.FromMilliseconds(250), running);
         Assert.True(next.IsCompletedSuccessfully);
         Assert.Equal(TimeSpan.FromMilliseconds(250).Ticks, (await next).AnchoredAt - released);
         paused.Pump();
-        Assert.False(best.IsCompleted);
+        Assert.False(preferred.IsCompleted);
         await store.ReleaseAsync((await next).Term, default);
         paused.Pump();
-        Assert.True(best.IsCompletedSuccessfully);
+        Assert.True(preferred.IsCompletedSuccessfully);
     }
 
     [Fact]
     public async Task When_all_reservations_have_expired_the_first_waiter_to_resume_acquires_the_lease()
     {
         await using var store = new InProcessStore(_clock);
-        var leader = await store.AcquireAsync(Stand("node-1"), default);
+        var leader = await store.AcquireAsync(CreateCandidacy("node-1"), default);
         var node = new Node();
-        var waiting = node.Run(() => store.AcquireAsync(Stand("node-2"), default).AsTask());
+        var waiting = node.Run(() => store.AcquireAsync(CreateCandidacy("node-2"), default).AsTask());
         await store.ReleaseAsync(leader.Term, default);
-        Pass(TimeSpan.FromMinutes(1));
+        Advance(TimeSpan.FromMinutes(1));
         Assert.False(waiting.IsCompleted);
         node.Pump();
         Assert.True(waiting.IsCompletedSuccessfully);
@@ -51,22 +51,22 @@ public sealed class InProcessTests
     public async Task A_lease_expires_exactly_at_its_expiry_time()
     {
         await using var store = new InProcessStore(_clock);
-        var silent = await store.AcquireAsync(Stand("node-1"), default);
+        var unresponsive = await store.AcquireAsync(CreateCandidacy("node-1"), default);
         var node = new Node();
-        var waiting = node.Run(() => store.AcquireAsync(Stand("node-2"), default).AsTask());
-        _clock.MoveTo(silent.AnchoredAt + TimeSpan.FromSeconds(10).Ticks - 1);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(silent.Term, TimeSpan.FromSeconds(10), default));
-        Pass(TimeSpan.FromSeconds(10), node);
+        var waiting = node.Run(() => store.AcquireAsync(CreateCandidacy("node-2"), default).AsTask());
+        _clock.MoveTo(unresponsive.AnchoredAt + TimeSpan.FromSeconds(10).Ticks - 1);
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(unresponsive.Term, TimeSpan.FromSeconds(10), default));
+        Advance(TimeSpan.FromSeconds(10), node);
         Assert.True(waiting.IsCompletedSuccessfully);
-        Assert.Equal(silent.AnchoredAt + TimeSpan.FromSeconds(20).Ticks - 1, (await waiting).AnchoredAt);
+        Assert.Equal(unresponsive.AnchoredAt + TimeSpan.FromSeconds(20).Ticks - 1, (await waiting).AnchoredAt);
     }
 
     [Fact]
     public async Task Disposing_the_store_fails_pending_acquires_and_observations()
     {
         var store = new InProcessStore(_clock);
-        await store.AcquireAsync(Stand("node-1"), default);
-        var waiting = store.AcquireAsync(Stand("node-2"), default).AsTask();
+        await store.AcquireAsync(CreateCandidacy("node-1"), default);
+        var waiting = store.AcquireAsync(CreateCandidacy("node-2"), default).AsTask();
         await using var observing = store.ObserveAsync("jobs", default).GetAsyncEnumerator();
         Assert.True(await observing.MoveNextAsync());
         var next = observing.MoveNextAsync().AsTask();
@@ -78,18 +78,18 @@ public sealed class InProcessTests
     [Fact]
     public async Task A_slow_observer_does_not_block_renewals_and_its_oldest_sightings_are_dropped_and_counted()
     {
-        var lost = new List<string>();
-        await using var store = new InProcessStore(_clock, lost.Add);
+        var dropped = new List<string>();
+        await using var store = new InProcessStore(_clock, dropped.Add);
         await using var slow = store.ObserveAsync("jobs", default).GetAsyncEnumerator();
         Assert.True(await slow.MoveNextAsync());
         Assert.Null(slow.Current.Leader);
-        var leader = await store.AcquireAsync(Stand("node-1"), default);
-        for (var beat = 0; beat < 20; beat++)
-            Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(leader.Term, TimeSpan.FromSeconds(10 + beat), default));
+        var leader = await store.AcquireAsync(CreateCandidacy("node-1"), default);
+        for (var renewal = 0; renewal < 20; renewal++)
+            Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(leader.Term, TimeSpan.FromSeconds(10 + renewal), default));
 
         // The grant and twenty renewals produce 21 sightings, of which the newest four are kept.
-        Assert.Equal(21 - 4, lost.Count);
-        Assert.All(lost, election => Assert.Equal("jobs", election));
+        Assert.Equal(21 - 4, dropped.Count);
+        Assert.All(dropped, election => Assert.Equal("jobs", election));
         for (var kept = 16; kept < 20; kept++)
         {
             Assert.True(await slow.MoveNextAsync());
@@ -97,14 +97,14 @@ public sealed class InProcessTests
         }
     }
 
-    private void Pass(TimeSpan time, Node? running = null)
+    private void Advance(TimeSpan time, Node? running = null)
     {
         var end = _clock.Now + time.Ticks;
         while (_clock.FireNext(end))
             running?.Pump();
     }
 
-    private static Candidacy Stand(string node, int priority = 0) =>
+    private static Candidacy CreateCandidacy(string node, int priority = 0) =>
         new("jobs", new CandidateId(node, "x"), TimeSpan.FromSeconds(10), priority);
 
     /// <summary>A simulated node whose continuations run only when <see cref="Pump"/> is called.</summary>
@@ -114,13 +114,13 @@ public sealed class InProcessTests
 
         public override void Post(SendOrPostCallback d, object? state) => _posted.Enqueue((d, state));
 
-        public T Run<T>(Func<T> act)
+        public T Run<T>(Func<T> action)
         {
             var before = Current;
             SetSynchronizationContext(this);
             try
             {
-                return act();
+                return action();
             }
             finally
             {
@@ -130,14 +130,14 @@ public sealed class InProcessTests
 
         public bool Pump() => Run(() =>
         {
-            var any = false;
+            var ranAny = false;
             while (_posted.TryDequeue(out var next))
             {
-                any = true;
+                ranAny = true;
                 next.Item1(next.Item2);
             }
 
-            return any;
+            return ranAny;
         });
     }
 }

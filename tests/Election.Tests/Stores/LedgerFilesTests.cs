@@ -8,27 +8,27 @@ public sealed class LedgerFilesTests : FolderFixture
     [Fact]
     public async Task A_term_that_crashed_before_its_first_write_fences_older_terms_and_loses_no_data()
     {
-        var store = NewStore();
-        await store.WriteAsync(TermOf(5), "key", "kept", _none);
+        var store = CreateStore();
+        await store.WriteAsync(CreateTerm(5), "key", "kept", _none);
         File.WriteAllText(Path.Combine(Layout.LedgerOf("jobs"), $"{6:D16}~dead.fence"), string.Empty);
-        await Assert.ThrowsAsync<StaleTermException>(() => store.WriteAsync(TermOf(5), "key", "stale", _none).AsTask());
+        await Assert.ThrowsAsync<StaleTermException>(() => store.WriteAsync(CreateTerm(5), "key", "stale", _none).AsTask());
         Assert.Equal("kept", (await store.ReadAsync("jobs", "", _none))["key"]);
-        await store.WriteAsync(TermOf(7), "other", "x", _none);
+        await store.WriteAsync(CreateTerm(7), "other", "x", _none);
         Assert.Equal(["key", "other"], (await store.ReadAsync("jobs", "", _none)).Keys.Order());
     }
 
     [Fact]
     public async Task A_ledger_file_written_late_by_an_older_term_is_never_read()
     {
-        var store = NewStore();
-        await store.WriteAsync(TermOf(5), "key", "old", _none);
+        var store = CreateStore();
+        await store.WriteAsync(CreateTerm(5), "key", "old", _none);
         var folder = Layout.LedgerOf("jobs");
         var old = Assert.Single(Directory.GetFiles(folder, "*.ledger"));
         var text = File.ReadAllText(old);
-        await store.WriteAsync(TermOf(6), "key", "new", _none);
+        await store.WriteAsync(CreateTerm(6), "key", "new", _none);
         File.WriteAllText(old, text);
         Assert.Equal("new", (await store.ReadAsync("jobs", "", _none))["key"]);
-        await store.WriteAsync(TermOf(7), "other", "x", _none);
+        await store.WriteAsync(CreateTerm(7), "other", "x", _none);
         Assert.Equal("new", (await store.ReadAsync("jobs", "", _none))["key"]);
         Assert.Single(Directory.GetFiles(folder, "*.ledger"));
         Assert.Single(Directory.GetFiles(folder, "*.fence"));
@@ -37,20 +37,20 @@ public sealed class LedgerFilesTests : FolderFixture
     [Fact]
     public async Task A_corrupt_ledger_file_is_reported_and_never_treated_as_empty()
     {
-        var store = NewStore();
-        await store.WriteAsync(TermOf(5), "key", "1", _none);
+        var store = CreateStore();
+        await store.WriteAsync(CreateTerm(5), "key", "1", _none);
         var document = Assert.Single(Directory.GetFiles(Layout.LedgerOf("jobs"), "*.ledger"));
         File.WriteAllText(document, "{\"values\":");
-        var told = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.ReadAsync("jobs", "", _none).AsTask());
-        Assert.Contains(document, told.Message, StringComparison.Ordinal);
-        Assert.Contains("Restore the file", told.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.WriteAsync(TermOf(6), "key", "2", _none).AsTask());
+        var exception = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.ReadAsync("jobs", "", _none).AsTask());
+        Assert.Contains(document, exception.Message, StringComparison.Ordinal);
+        Assert.Contains("Restore the file", exception.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.WriteAsync(CreateTerm(6), "key", "2", _none).AsTask());
     }
 
     [Fact]
     public async Task A_corrupt_member_file_is_not_listed_and_is_removed_as_stale()
     {
-        var store = NewStore();
+        var store = CreateStore();
         Directory.CreateDirectory(Layout.MembersOf("jobs"));
         File.WriteAllText(Path.Combine(Layout.MembersOf("jobs"), "x.member"), "{");
         Assert.Empty(await store.ListAsync("jobs", _none));
@@ -59,5 +59,5 @@ public sealed class LedgerFilesTests : FolderFixture
         Assert.Empty(Directory.GetFiles(Layout.MembersOf("jobs")));
     }
 
-    private static Term TermOf(long token) => new("jobs", new CandidateId("node-1", "x"), token);
+    private static Term CreateTerm(long token) => new("jobs", new CandidateId("node-1", "x"), token);
 }

@@ -18,25 +18,25 @@ public sealed class MemberFilesTests : FolderFixture
     [InlineData(-5, 1)]
     public async Task The_member_timeout_starts_at_the_heartbeat_bounded_by_the_reads_before_and_after_it(int hoursAhead, int countedFrom)
     {
-        var (clock, own) = (new SimulatedClock(), new SimulatedClock { WallOffset = TimeSpan.FromHours(hoursAhead) });
-        var (looking, dying) = (NewStore(clock), NewStore(own));
-        await BeatAsync(dying, "dying");
-        await AtAsync(1, () => BeatAsync(looking, "alive"));
-        await AtAsync(4, () => BeatAsync(dying, "dying"));
-        await AtAsync(10, () => BeatAsync(looking, "alive"));
-        await AtAsync(20, () => BeatAsync(looking, "alive"));
-        await AtAsync(countedFrom + 30, async () => Assert.Equal(0, await looking.RemoveStaleAsync("jobs", s_timeout, default)));
-        await AtAsync(countedFrom + 30.01, async () => Assert.Equal(1, await looking.RemoveStaleAsync("jobs", s_timeout, default)));
-        Assert.Equal("alive", Assert.Single(await looking.ListAsync("jobs", default)).Id.NodeId);
+        var (clock, memberClock) = (new SimulatedClock(), new SimulatedClock { WallOffset = TimeSpan.FromHours(hoursAhead) });
+        var (observer, dying) = (CreateStore(clock), CreateStore(memberClock));
+        await HeartbeatAsync(dying, "dying");
+        await AtAsync(1, () => HeartbeatAsync(observer, "alive"));
+        await AtAsync(4, () => HeartbeatAsync(dying, "dying"));
+        await AtAsync(10, () => HeartbeatAsync(observer, "alive"));
+        await AtAsync(20, () => HeartbeatAsync(observer, "alive"));
+        await AtAsync(countedFrom + 30, async () => Assert.Equal(0, await observer.RemoveStaleAsync("jobs", s_timeout, default)));
+        await AtAsync(countedFrom + 30.01, async () => Assert.Equal(1, await observer.RemoveStaleAsync("jobs", s_timeout, default)));
+        Assert.Equal("alive", Assert.Single(await observer.ListAsync("jobs", default)).Id.NodeId);
 
-        async Task AtAsync(double second, Func<Task> then)
+        async Task AtAsync(double second, Func<Task> action)
         {
             clock.MoveTo((long)(second * TimeSpan.TicksPerSecond));
-            own.MoveTo(clock.Now);
-            await then();
+            memberClock.MoveTo(clock.Now);
+            await action();
         }
     }
 
-    private static async Task BeatAsync(FileStore store, string node) =>
+    private static async Task HeartbeatAsync(FileStore store, string node) =>
         await store.HeartbeatAsync(new Member("jobs", new CandidateId(node, "x"), Role.Follower, 0, null, 0), default);
 }

@@ -19,7 +19,7 @@ public sealed class AlertTests
             if (name == "election.alerts" && tags["election.name"] is string named && named == election)
                 Interlocked.Add(ref counted, (long)value);
         });
-        using var log = new KeptLog(LogLevel.Warning);
+        using var log = new CapturingLogger(LogLevel.Warning);
         // Nodes create a missing folder, but not the missing target of a symbolic link.
         var (locks, disk) = (Path.Combine(folder.Path, "locks"), Path.Combine(folder.Path, "disk"));
         Directory.CreateDirectory(disk);
@@ -27,7 +27,7 @@ public sealed class AlertTests
         await using var worker = await WorkerInProcess.StartAsync(
             $"--lock-dir \"{locks}\" --lock-name {election} --node-id n1 --lease-duration 2s");
         worker.Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
-        await worker.LeadsAsync();
+        await worker.WaitUntilLeaderAsync();
         await UntilRunsAsync(0);
         // A slow start may already have counted as a gap.
         var countedBefore = Interlocked.Read(ref counted);
@@ -38,7 +38,7 @@ public sealed class AlertTests
         Directory.Move(disk, $"{disk}.away");
         await Wait.UntilAsync(() => candidate.StoreOutage > candidate.LeaseDuration * 3, "the store is unavailable for three lease durations");
         Directory.Move($"{disk}.away", disk);
-        await worker.LeadsAsync();
+        await worker.WaitUntilLeaderAsync();
         await Wait.UntilAsync(() => Alerts().Any(), "the alert");
         // Later runs of the job must not report the same gap again.
         await UntilRunsAsync(await RunsAsync() + 1);

@@ -14,19 +14,19 @@ public sealed partial class DemoTests
         using var temporary = new LockFolder();
         // Worker settings in the user's environment must not affect the demo.
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}", "PORT=1", "NODE_PRIORITY=high", "RENEW_PERIOD=1h");
-        Assert.Equal(0, await demo.EndAsync());
+        Assert.Equal(0, await demo.WaitForExitAsync());
         var lines = demo.Output;
         Assert.Empty(demo.Errors);
         Assert.All(lines, l => Assert.DoesNotContain('\e', l));
         Assert.All(lines, l => Assert.Matches(@"^(▶|n[123] │) ", l));
         Assert.All(["n1", "n2", "n3"], n => Assert.Contains(lines, l => l.StartsWith($"{n} │", StringComparison.Ordinal) && l.Contains('✅')));
 
-        var stopped = Index(lines, "SIGTERM to process");
+        var stopped = IndexOfLine(lines, "SIGTERM to process");
         var first = Node().Match(lines[stopped]).Value;
         Assert.Contains(lines.Take(stopped), l => l.Contains($"👑 [{first}] Status: LEADER", StringComparison.Ordinal));
         Assert.Contains(lines.Take(stopped), l => l.Contains("👥", StringComparison.Ordinal));
         Assert.Contains(lines.Skip(stopped), l => l.Contains($"[{first}] LOST LEADERSHIP", StringComparison.Ordinal) && l.EndsWith("reason=stopped", StringComparison.Ordinal));
-        var takeover = lines[Index(lines, "took over")];
+        var takeover = lines[IndexOfLine(lines, "took over")];
         var next = Node().Match(takeover).Value;
         Assert.NotEqual(first, next);
         Assert.Matches(@"over [0-9.]+ ms after the signal, [0-9.]+ ms after", takeover);
@@ -43,12 +43,12 @@ public sealed partial class DemoTests
             RedirectStandardInput = true,
         };
         await using var worker = new WorkerProcess(info, [$"{Demos.StopOnEndOfInput.Variable}=1"]);
-        await worker.ListensAsync();
+        await worker.WaitUntilListeningAsync();
         await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
 
         worker.CloseInput();
 
-        Assert.Equal(0, await worker.EndAsync());
+        Assert.Equal(0, await worker.WaitForExitAsync());
         Assert.Contains(worker.Output, line => line.EndsWith("reason=stopped", StringComparison.Ordinal));
     }
 
@@ -58,10 +58,10 @@ public sealed partial class DemoTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Finds leftover processes through /proc.");
         using var temporary = new LockFolder();
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}");
-        await Wait.UntilAsync(() => Speak(demo) == 3, "three workers have printed output", within: WorkerProcess.StartTimeout);
+        await Wait.UntilAsync(() => CountWorkersWithOutput(demo) == 3, "three workers have printed output", within: WorkerProcess.StartTimeout);
         var folder = Assert.Single(Directory.GetDirectories(temporary.Path, "election-demo-*"));
         demo.Stop();
-        Assert.Equal(0, await demo.EndAsync());
+        Assert.Equal(0, await demo.WaitForExitAsync());
         Assert.False(Directory.Exists(folder));
         Assert.DoesNotContain(Process.GetProcesses(), p => CommandLine(p.Id).Contains(folder, StringComparison.Ordinal));
     }
@@ -70,38 +70,38 @@ public sealed partial class DemoTests
     public async Task The_fan_out_demo_shows_heartbeats_acknowledgements_a_handover_and_a_failover()
     {
         await using var demo = new WorkerProcess("demo fanout");
-        Assert.Equal(0, await demo.EndAsync());
+        Assert.Equal(0, await demo.WaitForExitAsync());
         var lines = demo.Output;
         Assert.Empty(demo.Errors);
         Assert.All(lines, l => Assert.Matches(@"^(▶|n[1-5] │) ", l));
         Assert.Equal(3, lines.Count(l => l.Contains("🎉 became leader, term=", StringComparison.Ordinal)));
         Assert.Contains(lines, l => l.EndsWith("acknowledged by 4 of 4", StringComparison.Ordinal));
         Assert.Contains(lines, l => l.EndsWith("acknowledged by 3 of 3", StringComparison.Ordinal));
-        Assert.True(Index(lines, "stops.") < Index(lines, "lost leadership: Stopped"));
-        Assert.True(Index(lines, "becomes unresponsive") < Index(lines, "are ready for a new election"));
+        Assert.True(IndexOfLine(lines, "stops.") < IndexOfLine(lines, "lost leadership: Stopped"));
+        Assert.True(IndexOfLine(lines, "becomes unresponsive") < IndexOfLine(lines, "are ready for a new election"));
         Assert.Contains(lines, l => l.Contains("lost leadership: Expired", StringComparison.Ordinal));
-        Assert.Matches(@"lost [1-9][0-9]* announcements", lines[Index(lines, "A listener that never read")]);
+        Assert.Matches(@"lost [1-9][0-9]* announcements", lines[IndexOfLine(lines, "A listener that never read")]);
     }
 
     [Fact]
     public async Task An_unknown_demo_exits_with_code_2_and_help_lists_the_demos()
     {
-        await using var wrong = new WorkerProcess("demo tricks");
-        Assert.Equal(2, await wrong.EndAsync());
-        Assert.StartsWith("Unknown demo 'tricks'. Available demos:", wrong.Errors[0], StringComparison.Ordinal);
+        await using var unknown = new WorkerProcess("demo tricks");
+        Assert.Equal(2, await unknown.WaitForExitAsync());
+        Assert.StartsWith("Unknown demo 'tricks'. Available demos:", unknown.Errors[0], StringComparison.Ordinal);
         await using var help = new WorkerProcess("demo --help");
-        Assert.Equal(0, await help.EndAsync());
+        Assert.Equal(0, await help.WaitForExitAsync());
         Assert.Equal(Demo.HelpText().TrimEnd().ReplaceLineEndings("\n").Split('\n'), help.Output);
     }
 
-    private static int Index(IReadOnlyList<string> lines, string text)
+    private static int IndexOfLine(IReadOnlyList<string> lines, string text)
     {
         var index = lines.ToList().FindIndex(l => l.Contains(text, StringComparison.Ordinal));
         Assert.True(index >= 0, $"No line contains '{text}':\n{string.Join('\n', lines)}");
         return index;
     }
 
-    private static int Speak(WorkerProcess demo) =>
+    private static int CountWorkersWithOutput(WorkerProcess demo) =>
         demo.Output.Select(l => Worker().Match(l)).Where(m => m.Success).Select(m => m.Value).Distinct().Count();
 
     private static string CommandLine(int process)

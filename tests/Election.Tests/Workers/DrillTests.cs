@@ -16,19 +16,19 @@ public sealed class DrillTests : IDisposable
     [Fact]
     public async Task Resign_requires_the_admin_token_and_is_accepted_only_by_the_leader()
     {
-        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{_folder.Path}\" --node-id n1 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var first = await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{_folder.Path}\" --node-id n1 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{_folder.Path}\" --node-id n2 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
         const string Resign = "/election/leader-election-demo/resign";
-        await first.UntilMembersAsync(2);
+        await first.WaitForMembersAsync(2);
 
         Assert.Equal(401, await first.PostAsync(Resign, null));
         Assert.Equal(401, await first.PostAsync(Resign, "another token of length"));
         Assert.Equal(404, await first.PostAsync("/election/other/resign", Token));
         Assert.Equal(409, await second.PostAsync(Resign, Token));
-        await RunsAJobAsync(first, second);
+        await AssertRunJobAsync(first, second);
         Assert.Equal(202, await first.PostAsync(Resign, Token));
 
-        await second.LeadsAsync();
+        await second.WaitUntilLeaderAsync();
         await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.Contains("📣 [n1] NEW LEADER n2", StringComparison.Ordinal)), "the NEW LEADER line");
         var events = first.Output.Lines.Where(l => l.StartsWith("20", StringComparison.Ordinal)).Select(l => l.Split(' ', 2)[1]).ToList();
         Assert.Equal("✅ [n1] Leader election started. Press Ctrl+C to stop", events[0]);
@@ -37,7 +37,7 @@ public sealed class DrillTests : IDisposable
         Assert.DoesNotContain(events, e => e.Contains("NEW LEADER n1", StringComparison.Ordinal));
     }
 
-    private static async Task RunsAJobAsync(WorkerInProcess leader, WorkerInProcess follower)
+    private static async Task AssertRunJobAsync(WorkerInProcess leader, WorkerInProcess follower)
     {
         const string Run = "/election/leader-election-demo/jobs/migrations/run";
         await Wait.UntilAsync(async () => (await StateAsync()).StartsWith("skipped", StringComparison.Ordinal), "the job has run once");
@@ -54,30 +54,30 @@ public sealed class DrillTests : IDisposable
     {
         const string Election = "leader-election-demo";
         const string Pause = $"/election/{Election}/pause?for=1ms";
-        await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var worker = await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
         var node = $"n1#{(await worker.ElectionAsync()).GetProperty("instanceId").GetString()}";
         Assert.Equal(HttpStatusCode.Accepted, await SendAsync(node, Token));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("n2#another", Token));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(node, "another token of length"));
 
-        var number = (await worker.GetAsync($"/election/{Election}/number")).Text;
-        Assert.Equal([HttpStatusCode.Accepted, HttpStatusCode.Unauthorized], [await AgainAsync(), await AgainAsync()]);
+        var nonce = (await worker.GetAsync($"/election/{Election}/number")).Text;
+        Assert.Equal([HttpStatusCode.Accepted, HttpStatusCode.Unauthorized], [await SendWithSameNonceAsync(), await SendWithSameNonceAsync()]);
 
         Task<HttpStatusCode> SendAsync(string to, string token) => DrillProof.SendAsync(worker.Http, worker.Http.BaseAddress!, Election, Pause, to, token, default);
 
-        async Task<HttpStatusCode> AgainAsync()
+        async Task<HttpStatusCode> SendWithSameNonceAsync()
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, Pause);
-            request.Headers.Authorization = new(DrillProof.Scheme, $"{number}:{DrillProof.CodeOf(Token, number, node, Pause)}");
-            using var answer = await worker.Http.SendAsync(request);
-            return answer.StatusCode;
+            request.Headers.Authorization = new(DrillProof.Scheme, $"{nonce}:{DrillProof.ComputeSignature(Token, nonce, node, Pause)}");
+            using var response = await worker.Http.SendAsync(request);
+            return response.StatusCode;
         }
     }
 
     [Fact]
     public async Task Admin_endpoints_do_not_exist_without_a_token()
     {
-        await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1");
+        await using var worker = await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1");
         Assert.Equal(404, await worker.PostAsync("/election/leader-election-demo/resign", Token));
     }
 
@@ -87,13 +87,13 @@ public sealed class DrillTests : IDisposable
     public async Task A_leader_that_cannot_renew_steps_down_before_the_failover_and_later_rejoins(string drill)
     {
         await using var first = await StartAsync("n1");
-        await first.LeadsAsync();
+        await first.WaitUntilLeaderAsync();
         await using var second = await StartAsync("n2");
         await Wait.UntilAsync(async () => (await second.ElectionAsync()).GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null, "the second worker observes the leader");
         Assert.Equal(drill == "pause" ? 409 : 202, await second.PostAsync($"{Drills}/{drill}?for=1ms", Token));
 
         Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=6s", Token));
-        await second.LeadsAsync();
+        await second.WaitUntilLeaderAsync();
         Assert.Equal(503, (await first.GetAsync("/leader")).Status);
         await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.EndsWith("reason=expired", StringComparison.Ordinal)), "the first reports the expiry");
         await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.Contains("NEW LEADER n2", StringComparison.Ordinal)), "the first sees the second lead");
@@ -108,7 +108,7 @@ public sealed class DrillTests : IDisposable
     [InlineData("?for=soon", 400)]
     public async Task A_pause_must_be_positive_and_at_most_five_minutes(string query, int status)
     {
-        await using var worker = await WorkerInProcess.LeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var worker = await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
         Assert.Equal(status, await worker.PostAsync($"{Drills}/pause{query}", Token));
     }
 
@@ -116,14 +116,14 @@ public sealed class DrillTests : IDisposable
     public async Task Kill_terminates_the_process_without_resigning()
     {
         await using var worker = new WorkerProcess($"--node-id n1 --lock-dir \"{_folder.Path}\"", $"ELECTION_ADMIN_TOKEN={Token}");
-        await worker.ListensAsync();
+        await worker.WaitUntilListeningAsync();
         await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{worker.Address}{Drills}/kill");
         request.Headers.Authorization = new("Bearer", Token);
-        using var answer = await http.SendAsync(request);
-        Assert.Equal(202, (int)answer.StatusCode);
-        Assert.Equal(OperatingSystem.IsWindows() ? -1 : 128 + Signal.Kill, await worker.EndAsync());
+        using var response = await http.SendAsync(request);
+        Assert.Equal(202, (int)response.StatusCode);
+        Assert.Equal(OperatingSystem.IsWindows() ? -1 : 128 + Signal.Kill, await worker.WaitForExitAsync());
         Assert.DoesNotContain(worker.Output, l => l.Contains("LOST LEADERSHIP", StringComparison.Ordinal));
     }
 

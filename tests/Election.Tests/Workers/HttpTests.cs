@@ -9,35 +9,35 @@ public sealed class HttpTests
     public async Task The_status_endpoints_report_the_leader_and_the_members()
     {
         using var folder = new LockFolder();
-        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s --priority 3");
+        await using var first = await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s --priority 3");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s --observer true");
-        await second.UntilMembersAsync(2);
+        await second.WaitForMembersAsync(2);
         await Wait.UntilAsync(async () => (await second.GetAsync("/")).Text != "I am a follower and there is no leader", "a leader is seen");
 
-        var seen = await second.ElectionAsync();
+        var followerView = await second.ElectionAsync();
         Assert.Equal(
             ["election", "store", "nodeId", "instanceId", "role", "term", "isLeader", "leader", "leaseRemainingMs", "priority", "transitions", "members", "version", "storeRoundTripMs"],
-            Names(seen));
-        Assert.Matches("^[0-9]+[.][0-9]", seen.GetProperty("version").GetString());
-        Assert.True(seen.GetProperty("storeRoundTripMs").GetDouble() > 0);
-        Assert.Equal("leader-election-demo", seen.GetProperty("election").GetString());
-        Assert.Equal("file", seen.GetProperty("store").GetString());
-        Assert.Equal("n2", seen.GetProperty("nodeId").GetString());
-        Assert.Equal("observer", seen.GetProperty("role").GetString());
-        Assert.False(seen.GetProperty("isLeader").GetBoolean());
-        var leader = seen.GetProperty("leader");
-        Assert.Equal(["nodeId", "address", "term", "since"], Names(leader));
+            PropertyNames(followerView));
+        Assert.Matches("^[0-9]+[.][0-9]", followerView.GetProperty("version").GetString());
+        Assert.True(followerView.GetProperty("storeRoundTripMs").GetDouble() > 0);
+        Assert.Equal("leader-election-demo", followerView.GetProperty("election").GetString());
+        Assert.Equal("file", followerView.GetProperty("store").GetString());
+        Assert.Equal("n2", followerView.GetProperty("nodeId").GetString());
+        Assert.Equal("observer", followerView.GetProperty("role").GetString());
+        Assert.False(followerView.GetProperty("isLeader").GetBoolean());
+        var leader = followerView.GetProperty("leader");
+        Assert.Equal(["nodeId", "address", "term", "since"], PropertyNames(leader));
         Assert.Equal("n1", leader.GetProperty("nodeId").GetString());
         Assert.Equal(first.Http.BaseAddress, new Uri(leader.GetProperty("address").GetString()!));
-        Assert.Equal(seen.GetProperty("term").GetInt64(), leader.GetProperty("term").GetInt64());
-        var member = seen.GetProperty("members")[0];
-        Assert.Equal(["nodeId", "instanceId", "address", "role", "priority", "term", "joined", "lastHeartbeat"], Names(member));
+        Assert.Equal(followerView.GetProperty("term").GetInt64(), leader.GetProperty("term").GetInt64());
+        var member = followerView.GetProperty("members")[0];
+        Assert.Equal(["nodeId", "instanceId", "address", "role", "priority", "term", "joined", "lastHeartbeat"], PropertyNames(member));
         Assert.Equal(3, member.GetProperty("priority").GetInt32());
 
         Assert.Contains("election: leader-election-demo on file", first.Output.Lines);
-        var own = await first.ElectionAsync();
-        Assert.True(own.GetProperty("isLeader").GetBoolean());
-        Assert.Equal("leader", own.GetProperty("role").GetString());
+        var leaderView = await first.ElectionAsync();
+        Assert.True(leaderView.GetProperty("isLeader").GetBoolean());
+        Assert.Equal("leader", leaderView.GetProperty("role").GetString());
         Assert.Equal("I am the leader", (await first.GetAsync("/")).Text);
         Assert.Equal($"I am a follower and the leader is on port {first.Http.BaseAddress!.Port}", (await second.GetAsync("/")).Text);
         Assert.Equal(503, (await second.GetAsync("/leader")).Status);
@@ -49,13 +49,13 @@ public sealed class HttpTests
     public async Task Any_node_reports_the_jobs_and_why_they_were_skipped()
     {
         using var folder = new LockFolder();
-        await using var first = await WorkerInProcess.LeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s");
+        await using var first = await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s");
         await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s");
         await Wait.UntilAsync(async () => (await second.JsonAsync("/jobs"))[1].GetProperty("state").GetString() == "skipped: no database", "cache warming is skipped");
 
         var jobs = await second.JsonAsync("/jobs");
         Assert.Equal(["migrations", "cache-warming", "stale-members", "alerts"], jobs.EnumerateArray().Select(j => j.GetProperty("job").GetString()));
-        Assert.Equal(["job", "schedule", "state", "lastRun", "lastTerm", "lastNode", "lastError", "runs", "nextRun", "lastDurationMs", "lastRuns"], Names(jobs[0]));
+        Assert.Equal(["job", "schedule", "state", "lastRun", "lastTerm", "lastNode", "lastError", "runs", "nextRun", "lastDurationMs", "lastRuns"], PropertyNames(jobs[0]));
         Assert.Equal("skipped: no database", jobs[0].GetProperty("state").GetString());
         Assert.Equal("once", jobs[0].GetProperty("schedule").GetString());
         Assert.Equal(0, jobs[0].GetProperty("runs").GetInt64());
@@ -78,5 +78,5 @@ public sealed class HttpTests
         Assert.Equal(200, (await worker.GetAsync("/alive")).Status);
     }
 
-    private static IEnumerable<string> Names(JsonElement element) => element.EnumerateObject().Select(p => p.Name);
+    private static IEnumerable<string> PropertyNames(JsonElement element) => element.EnumerateObject().Select(p => p.Name);
 }

@@ -11,8 +11,8 @@ public sealed class LeaderTextTests
     [InlineData(null, "I am a follower and the leader is n2")]
     [InlineData("somewhere", "I am a follower and the leader is somewhere")]
     public void A_follower_reports_the_port_address_or_ID_of_the_leader(string? address, string text) =>
-        Assert.Equal(text, LeaderText.Of(Seen(new Leader("n2", "x", address, 5, default))));
+        Assert.Equal(text, LeaderText.Format(CreateSnapshot(new Leader("n2", "x", address, 5, default))));
 
-    private static ElectionSnapshot Seen(Leader? leader) =>
+    private static ElectionSnapshot CreateSnapshot(Leader? leader) =>
         new("e", "memory", new CandidateId("n1", "y"), Role.Follower, 5, false, leader, TimeSpan.Zero, 0, 1, []);
 }

@@ -3,7 +3,7 @@ namespace AspireElection.Workers;
 /// <summary>A temporary folder for one test, which is deleted on disposal.</summary>
 internal sealed class LockFolder : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(10);
 
     public string Path { get; } = Directory.CreateTempSubdirectory("election-test-").FullName;
 
@@ -19,11 +19,11 @@ internal sealed class LockFolder : IDisposable
     public void Dispose()
     {
         Exception? last = null;
-        if (!SpinWait.SpinUntil(() => (last = Remove()) is null, Limit))
+        if (!SpinWait.SpinUntil(() => (last = TryDelete()) is null, DeleteTimeout))
             throw last!;
     }
 
-    private Exception? Remove()
+    private Exception? TryDelete()
     {
         try
         {
@@ -34,9 +34,9 @@ internal sealed class LockFolder : IDisposable
         {
             return null;
         }
-        catch (Exception busy) when (busy is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            return busy;
+            return exception;
         }
     }
 }

@@ -11,21 +11,21 @@ public sealed class OutputTests
     [Fact]
     public void Event_lines_have_the_documented_format()
     {
-        var text = new EventText("n1", colours: false);
+        var text = new EventText("n1", useColors: false);
         const string Time = "2026-03-04T05:07:08.123456Z";
         Assert.Equal($"{Time} ✅ [n1] Leader election started. Press Ctrl+C to stop", text.Started(At));
         Assert.Equal($"{Time} 🎉 [n1] BECAME LEADER term=7", text.BecameLeader(At, 7));
         Assert.Equal($"{Time} ⚠️ [n1] LOST LEADERSHIP term=7 reason=preempted", text.LostLeadership(At, 7, LossReason.Preempted));
         Assert.Equal($"{Time} 📣 [n1] NEW LEADER n2 term=8", text.NewLeader(At, new Leader("n2", "x", null, 8, At)));
-        Assert.Equal("👑 [n1] Status: LEADER - Heartbeat at 05:07:08", text.Status(At, leads: true));
-        Assert.Equal("👥 [n1] Status: FOLLOWER - Heartbeat at 05:07:08", text.Status(At, leads: false));
+        Assert.Equal("👑 [n1] Status: LEADER - Heartbeat at 05:07:08", text.Status(At, isLeader: true));
+        Assert.Equal("👥 [n1] Status: FOLLOWER - Heartbeat at 05:07:08", text.Status(At, isLeader: false));
     }
 
     [Fact]
     public void Color_codes_surround_a_line_without_changing_its_text()
     {
-        var plain = new EventText("n1", colours: false).BecameLeader(At, 7);
-        Assert.Equal($"\e[32m{plain}\e[0m", new EventText("n1", colours: true).BecameLeader(At, 7));
+        var plain = new EventText("n1", useColors: false).BecameLeader(At, 7);
+        Assert.Equal($"\e[32m{plain}\e[0m", new EventText("n1", useColors: true).BecameLeader(At, 7));
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class OutputTests
     [Fact]
     public void A_closed_output_stream_does_not_throw()
     {
-        using var closed = new BlockedStream { Gone = true };
+        using var closed = new BlockedStream { IsBroken = true };
         using var lines = new LineWriter(closed);
         lines.Write("one");
         lines.Write("two");
@@ -67,11 +67,11 @@ public sealed class OutputTests
     {
         public ManualResetEventSlim Open { get; } = new();
 
-        public bool Gone { get; init; }
+        public bool IsBroken { get; init; }
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
-            if (Gone)
+            if (IsBroken)
                 throw new IOException("Broken pipe");
             Open.Wait(TimeSpan.FromSeconds(30));
         }

@@ -11,7 +11,7 @@ public sealed class ProcessTests
     public async Task Invalid_settings_exit_with_code_2_and_print_one_line_each()
     {
         await using var worker = new WorkerProcess("--store floppy --bogus 3", "NODE_PRIORITY=high");
-        Assert.Equal(2, await worker.EndAsync());
+        Assert.Equal(2, await worker.WaitForExitAsync());
         Assert.Empty(worker.Output);
         Assert.Equal(3, worker.Errors.Count);
         Assert.StartsWith("--bogus is not a known flag; allowed: ", worker.Errors[0], StringComparison.Ordinal);
@@ -27,7 +27,7 @@ public sealed class ProcessTests
         await File.WriteAllTextAsync(file, "not a directory");
         var path = Path.Combine(file, "locks");
         await using var worker = new WorkerProcess($"--lock-dir \"{path}\" --node-id n1");
-        Assert.Equal(2, await worker.EndAsync());
+        Assert.Equal(2, await worker.WaitForExitAsync());
         Assert.StartsWith(
             $"--lock-dir is '{path}': the election folder '{Path.Combine(path, "aspire-election")}' cannot be used: ", Assert.Single(worker.Errors), StringComparison.Ordinal);
     }
@@ -36,7 +36,7 @@ public sealed class ProcessTests
     public async Task Help_exits_with_code_0()
     {
         await using var worker = new WorkerProcess("--help");
-        Assert.Equal(0, await worker.EndAsync());
+        Assert.Equal(0, await worker.WaitForExitAsync());
         Assert.Contains(worker.Output, l => l.Contains("--lease-duration", StringComparison.Ordinal));
     }
 
@@ -47,7 +47,7 @@ public sealed class ProcessTests
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         await using var worker = new WorkerProcess($"--store memory --port {port}");
-        Assert.Equal(1, await worker.EndAsync());
+        Assert.Equal(1, await worker.WaitForExitAsync());
         Assert.StartsWith($"--port: cannot listen on http://127.0.0.1:{port}: ", Assert.Single(worker.Errors), StringComparison.Ordinal);
     }
 
@@ -73,21 +73,21 @@ public sealed class ProcessTests
         // The second worker waits several seconds for a free peer before it starts its host.
         await using var second = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
         using var process = Process.GetProcessById(second.Id);
-        var (used, rests) = (TimeSpan.Zero, Stopwatch.StartNew());
-        await Wait.UntilAsync(() => Waits(), "the second worker handles signals and is idle", within: WorkerProcess.StartTimeout);
+        var (cpuTime, idleTime) = (TimeSpan.Zero, Stopwatch.StartNew());
+        await Wait.UntilAsync(() => IsIdle(), "the second worker handles signals and is idle", within: WorkerProcess.StartTimeout);
         second.Stop();
-        Assert.Equal(0, await second.EndAsync());
+        Assert.Equal(0, await second.WaitForExitAsync());
         Assert.Empty(second.Errors);
 
         // The runtime's signal thread appears before the application has registered its handlers. The process is busy
         // during that interval, so also wait until it is idle.
-        bool Waits()
+        bool IsIdle()
         {
             process.Refresh();
             // A process that is starved of CPU uses none either, but its threads are runnable.
-            if (process.TotalProcessorTime != used || ThreadStats(second).Any(stat => !stat.Contains(") S ", StringComparison.Ordinal)))
-                (used, rests) = (process.TotalProcessorTime, Stopwatch.StartNew());
-            return rests.Elapsed > TimeSpan.FromMilliseconds(200) && ThreadStats(second).Any(stat => stat.Contains("(.NET SigHandler", StringComparison.Ordinal));
+            if (process.TotalProcessorTime != cpuTime || ThreadStats(second).Any(stat => !stat.Contains(") S ", StringComparison.Ordinal)))
+                (cpuTime, idleTime) = (process.TotalProcessorTime, Stopwatch.StartNew());
+            return idleTime.Elapsed > TimeSpan.FromMilliseconds(200) && ThreadStats(second).Any(stat => stat.Contains("(.NET SigHandler", StringComparison.Ordinal));
         }
 
         static IEnumerable<string> ThreadStats(WorkerProcess worker) => Directory.GetDirectories($"/proc/{worker.Id}/task").Select(thread =>
@@ -119,14 +119,14 @@ public sealed class ProcessTests
         {
             await Wait.UntilAsync(LeadsAsync, "the worker starts and leads", within: WorkerProcess.StartTimeout);
             worker.Stop();
-            Assert.Equal(0, await worker.EndAsync());
+            Assert.Equal(0, await worker.WaitForExitAsync());
             Assert.Empty(worker.Errors);
         }
 
-        await using var wrong = Start("--store floppy");
-        Assert.Equal(2, await wrong.EndAsync());
+        await using var invalid = Start("--store floppy");
+        Assert.Equal(2, await invalid.WaitForExitAsync());
         await using var help = Start("--help");
-        Assert.Equal(0, await help.EndAsync());
+        Assert.Equal(0, await help.WaitForExitAsync());
 
         WorkerProcess Start(string flags) => new(new ProcessStartInfo(
             "/bin/sh", ["-c", $"exec dotnet \"$0\" {flags} {closed}", Path.Combine(AppContext.BaseDirectory, "Workers.dll")]), []);
@@ -135,8 +135,8 @@ public sealed class ProcessTests
         {
             try
             {
-                using var answer = await http.GetAsync("/leader");
-                return answer.IsSuccessStatusCode;
+                using var response = await http.GetAsync("/leader");
+                return response.IsSuccessStatusCode;
             }
             catch (HttpRequestException)
             {

@@ -9,29 +9,29 @@ namespace AspireElection.Workers;
 /// Measures the latency of a worker process. These tests run alone, because parallel tests would distort the timings.
 /// </summary>
 [FullTier]
-[Collection(AloneOnTheCores.Name)]
+[Collection(ExclusiveCpuCollection.Name)]
 public sealed class ProcessTimesTests
 {
     /// <summary>The time within which a new process must respond to its first request.</summary>
-    private static readonly TimeSpan Promised = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxFirstResponseTime = TimeSpan.FromMilliseconds(100);
 
     [Fact]
     public async Task A_new_process_responds_to_its_first_request_within_100_ms()
     {
         using var http = new HttpClient();
-        var took = new List<TimeSpan>();
+        var durations = new List<TimeSpan>();
         // The first attempt warms up the test process. One fast attempt after that is enough, because slow ones may be
         // caused by a busy machine.
-        for (var worker = 0; worker < 10 && !took.Skip(1).Any(t => t < Promised); worker++)
+        for (var worker = 0; worker < 10 && !durations.Skip(1).Any(t => t < MaxFirstResponseTime); worker++)
         {
             await using var started = new WorkerProcess($"--store memory --node-id n{worker}");
-            await started.ListensAsync();
+            await started.WaitUntilListeningAsync();
             var stopwatch = Stopwatch.StartNew();
             await http.GetStringAsync(new Uri($"{started.Address}/election"));
-            took.Add(stopwatch.Elapsed);
+            durations.Add(stopwatch.Elapsed);
         }
 
-        Assert.True(took.Skip(1).Min() < Promised, $"The first responses took {string.Join(", ", took)}.");
+        Assert.True(durations.Skip(1).Min() < MaxFirstResponseTime, $"The first responses took {string.Join(", ", durations)}.");
     }
 
     [Fact]
@@ -45,11 +45,11 @@ public sealed class ProcessTimesTests
             "--store memory --node-id n1",
             $"OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:{((IPEndPoint)hung.LocalEndpoint).Port}",
             "OTEL_DOTNET_EXPERIMENTAL_OTLP_RETRY=in_memory");
-        await worker.ListensAsync();
+        await worker.WaitUntilListeningAsync();
         await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
         var stopwatch = Stopwatch.StartNew();
         worker.Stop();
-        Assert.Equal(0, await worker.EndAsync());
+        Assert.Equal(0, await worker.WaitForExitAsync());
         Assert.True(stopwatch.Elapsed < TimeSpan.FromSeconds(5), $"Shutdown took {stopwatch.Elapsed}.");
     }
 }

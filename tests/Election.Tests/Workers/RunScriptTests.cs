@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 
 namespace AspireElection.Workers;
 
@@ -20,16 +20,16 @@ public sealed class RunScriptTests : IDisposable
     public void Dispose() => Directory.Delete(_tools, recursive: true);
 
     [Theory]
-    [InlineData("run --stor etcd", "--stor is no flag of ./run: see ./run --help; what is meant for Aspire comes after --, as in ./run -- --stor")]
-    [InlineData("run tricks", "'tricks' is no command of ./run and belongs to no flag: see ./run --help")]
-    [InlineData("test --onyl Election.Tests", "--onyl is no flag of ./test: see ./test --help")]
+    [InlineData("run --stor etcd", "Unknown flag --stor: see ./run --help. Put flags for Aspire after --, as in ./run -- --stor")]
+    [InlineData("run tricks", "Unknown command 'tricks': see ./run --help")]
+    [InlineData("test --onyl Election.Tests", "Unknown flag --onyl: see ./test --help")]
     [InlineData("test --filter", "--filter needs a value: see ./test --help")]
-    public async Task An_invalid_argument_is_rejected_with_a_one_line_error(string command, string says)
+    public async Task An_invalid_argument_is_rejected_with_a_one_line_error(string command, string expectedError)
     {
         var (code, output, errors) = await RunAsync(command);
         Assert.Equal(2, code);
         Assert.Empty(output);
-        Assert.Equal([says], errors);
+        Assert.Equal([expectedError], errors);
     }
 
     [Theory]
@@ -42,24 +42,24 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("test --only Stores.Tests --filter Name=A", "dotnet test tests/Stores.Tests --filter Name=A")]
     [InlineData("test integration --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --no-build --blame-hang-timeout 9m --blame-hang-dump-type none --filter (Name=A)&Run=integration&Run!=all")]
     [InlineData("test all --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- xUnit.MaxParallelThreads=2")]
-    public async Task Valid_arguments_are_passed_to_dotnet(string command, string told)
+    public async Task Valid_arguments_are_passed_to_dotnet(string command, string expectedCommand)
     {
         var (code, output, errors) = await RunAsync(command);
         Assert.Equal((0, ""), (code, string.Join('\n', errors)));
-        Assert.EndsWith(told, output[^1], StringComparison.Ordinal);
+        Assert.EndsWith(expectedCommand, output[^1], StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("run", "./run [--store ")]
     [InlineData("test", "./test [--only ")]
-    public async Task Help_works_without_a_home_directory(string script, string begin)
+    public async Task Help_works_without_a_home_directory(string script, string expectedPrefix)
     {
         var info = new ProcessStartInfo(Path.Combine(SourceFolder.Root, script), "--help");
         info.Environment.Remove("HOME");
         await using var run = new WorkerProcess(info, []);
-        Assert.Equal(0, await run.EndAsync());
+        Assert.Equal(0, await run.WaitForExitAsync());
         Assert.Empty(run.Errors);
-        Assert.StartsWith(begin, run.Output[0], StringComparison.Ordinal);
+        Assert.StartsWith(expectedPrefix, run.Output[0], StringComparison.Ordinal);
     }
 
     /// <summary>Runs a script with a stub <c>dotnet</c> that only echoes its arguments, so nothing is built.</summary>
@@ -70,10 +70,10 @@ public sealed class RunScriptTests : IDisposable
         const string Tool = "printf '#!/bin/sh\\necho \"dotnet $*\"\\n' > \"$1\" && chmod u+rx \"$1\"";
         using (var written = Process.Start("/bin/sh", ["-c", Tool, "sh", Path.Combine(_tools, "dotnet")]))
             await written.WaitForExitAsync();
-        var (script, words) = command.Split(' ', 2) switch { var parts => (parts[0], parts[1]) };
+        var (script, arguments) = command.Split(' ', 2) switch { var parts => (parts[0], parts[1]) };
         await using var run = new WorkerProcess(
-            new ProcessStartInfo(Path.Combine(SourceFolder.Root, script), words),
+            new ProcessStartInfo(Path.Combine(SourceFolder.Root, script), arguments),
             [$"PATH={_tools}:{Environment.GetEnvironmentVariable("PATH")}"]);
-        return (await run.EndAsync(), run.Output, run.Errors);
+        return (await run.WaitForExitAsync(), run.Output, run.Errors);
     }
 }

@@ -13,7 +13,7 @@ public sealed class SecretsTests
 {
     private const string Secret = "geheim1234567890";
 
-    private static readonly Dictionary<string, string> Given = new()
+    private static readonly Dictionary<string, string> ConfiguredVariables = new()
     {
         ["ELECTION_STORE"] = "quorum",
         ["NODE_ID"] = "a",
@@ -27,31 +27,31 @@ public sealed class SecretsTests
         ["ConnectionStrings__etcd"] = $"http://h:2379;Username=u;Password={Secret}",
     };
 
-    public static TheoryData<string> Variables => [.. SettingsTable.All.Where(s => s.Secret).Select(s => s.Variable)];
+    public static TheoryData<string> Variables => [.. SettingsTable.All.Where(s => s.IsSecret).Select(s => s.Variable)];
 
     [Fact]
     public void ToString_of_worker_settings_contains_no_secret()
     {
-        var settings = SettingsReader.Read([], Given.GetValueOrDefault, _ => null).Settings!;
-        ShowsNone([settings, settings.Quorum!.ToOptions("a"), GivenValues.Read(SettingsTable.All, [], Given.GetValueOrDefault, _ => null, [])]);
+        var settings = SettingsReader.Read([], ConfiguredVariables.GetValueOrDefault, _ => null).Settings!;
+        AssertNoSecretInToString([settings, settings.Quorum!.ToOptions("a"), SettingValues.Read(SettingsTable.All, [], ConfiguredVariables.GetValueOrDefault, _ => null, [])]);
     }
 
     [Fact]
     public void ToString_of_election_page_settings_contains_no_secret()
     {
         List<string> problems = [];
-        var settings = DashboardSettings.Read([], Given.GetValueOrDefault, problems);
+        var settings = DashboardSettings.Read([], ConfiguredVariables.GetValueOrDefault, problems);
         Assert.Empty(problems);
-        ShowsNone([settings!]);
+        AssertNoSecretInToString([settings!]);
     }
 
     [Theory]
     [MemberData(nameof(Variables))]
     public void Validation_errors_contain_no_secret(string variable)
     {
-        foreach (var wrong in (string[])["geheim", $"{Secret} ", $"geheim://{Secret}"])
+        foreach (var invalid in (string[])["geheim", $"{Secret} ", $"geheim://{Secret}"])
         {
-            var problems = SettingsReader.Read([], name => name == variable ? wrong : null, _ => null).Problems;
+            var problems = SettingsReader.Read([], name => name == variable ? invalid : null, _ => null).Problems;
             Assert.DoesNotContain(problems, line => line.Contains("geheim", StringComparison.Ordinal));
         }
     }
@@ -59,27 +59,27 @@ public sealed class SecretsTests
     /// <summary>
     /// Walks all reachable objects of this solution's types and checks the result of <c>ToString</c> on each.
     /// </summary>
-    private static void ShowsNone(IEnumerable<object> roots)
+    private static void AssertNoSecretInToString(IEnumerable<object> roots)
     {
-        var (known, ahead) = (new HashSet<object>(ReferenceEqualityComparer.Instance), new Stack<object>(roots));
+        var (visited, pending) = (new HashSet<object>(ReferenceEqualityComparer.Instance), new Stack<object>(roots));
         var holders = new List<string>();
-        while (ahead.TryPop(out var next))
+        while (pending.TryPop(out var next))
         {
-            if (!known.Add(next))
+            if (!visited.Add(next))
                 continue;
             Assert.DoesNotContain("geheim", next.ToString()!, StringComparison.Ordinal);
-            var held = next is IEnumerable items ? [.. items.Cast<object?>()] : FieldsOf(next.GetType()).Select(field => field.GetValue(next)).ToList();
-            if (held.OfType<string>().Any(text => text.Contains("geheim", StringComparison.Ordinal)))
+            var children = next is IEnumerable items ? [.. items.Cast<object?>()] : FieldsOf(next.GetType()).Select(field => field.GetValue(next)).ToList();
+            if (children.OfType<string>().Any(text => text.Contains("geheim", StringComparison.Ordinal)))
                 holders.Add(next.GetType().Name);
-            foreach (var item in held.Where(IsLookedAt))
-                ahead.Push(item!);
+            foreach (var item in children.Where(ShouldVisit))
+                pending.Push(item!);
         }
 
         // If no object held a secret, the walk proved nothing.
         Assert.NotEmpty(holders);
     }
 
-    private static bool IsLookedAt(object? item) => item is IEnumerable and not string
+    private static bool ShouldVisit(object? item) => item is IEnumerable and not string
         || (item is not null and not Enum && (item.GetType().Name.StartsWith(nameof(KeyValuePair), StringComparison.Ordinal)
             || item.GetType().Namespace?.StartsWith("AspireElection", StringComparison.Ordinal) == true));
 

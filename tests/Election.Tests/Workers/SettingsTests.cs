@@ -9,7 +9,7 @@ public sealed class SettingsTests
     private const string Durations = "a duration up to 24 hours such as 500ms, 15s, 1m or 00:01:30";
     private const string Stores = "redis, postgres, etcd, kubernetes, file, quorum, memory";
 
-    public static TheoryData<string, string> WrongFlags => new()
+    public static TheoryData<string, string> InvalidFlags => new()
     {
         { "--node-id a/b", $"--node-id is 'a/b'; allowed: {Names}" },
         { "--lock-name=ä", $"--lock-name is 'ä'; allowed: {Names}" },
@@ -57,7 +57,7 @@ public sealed class SettingsTests
     };
 
     [Theory]
-    [MemberData(nameof(WrongFlags))]
+    [MemberData(nameof(InvalidFlags))]
     public void An_invalid_flag_is_reported_with_its_value_and_the_allowed_values(string flags, string line) =>
         Assert.Equal([line], Read(flags).Problems);
 
@@ -230,16 +230,16 @@ public sealed class SettingsTests
         var pod = new Dictionary<string, string> { ["POD_NAME"] = "worker-7d9-x", ["POD_NAMESPACE"] = "shop", ["NODE_NAME"] = "machine-3" };
         Assert.Equal("worker-7d9-x", Read("", [.. pod.Select(v => (v.Key, v.Value))]).Settings!.Election.NodeId);
         // These variables also occur outside Kubernetes, so they alone are not enough.
-        Assert.Null(DefaultNodeId.PlaceOf(pod.GetValueOrDefault));
+        Assert.Null(DefaultNodeId.GetPodLocation(pod.GetValueOrDefault));
         pod["KUBERNETES_SERVICE_HOST"] = "10.0.0.1";
-        Assert.Equal("shop.machine-3", DefaultNodeId.PlaceOf(pod.GetValueOrDefault));
+        Assert.Equal("shop.machine-3", DefaultNodeId.GetPodLocation(pod.GetValueOrDefault));
     }
 
     [Fact]
     public void An_unreadable_kubeconfig_is_reported_with_its_path()
     {
         var problem = Assert.Single(Read("--store kubernetes --kubeconfig /no/such/file").Problems);
-        Assert.StartsWith("--kubeconfig is '/no/such/file': no Kubernetes is known here (", problem);
+        Assert.StartsWith("--kubeconfig is '/no/such/file': no usable Kubernetes configuration was found (", problem);
         Assert.EndsWith("); run in a pod with a service account, or name a kubeconfig (KUBECONFIG, or ~/.kube/config)", problem);
     }
 

@@ -12,7 +12,7 @@ namespace AspireElection.Workers;
 /// <summary>Runs a real worker in the test process, on a free port.</summary>
 internal sealed class WorkerInProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
 
     private readonly LineWriter _lines;
     private readonly WebApplication _app;
@@ -23,9 +23,9 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         _app = Program.Build(settings, _lines);
     }
 
-    public RememberedLines Output { get; } = new();
+    public CapturedOutput Output { get; } = new();
 
-    public HttpClient Http { get; } = new() { Timeout = Limit };
+    public HttpClient Http { get; } = new() { Timeout = RequestTimeout };
 
     public IServiceProvider Services => _app.Services;
 
@@ -44,12 +44,12 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     }
 
     /// <summary>Starts a worker and waits until it is the leader.</summary>
-    public static async Task<WorkerInProcess> LeaderAsync(string flags, params string[] variables)
+    public static async Task<WorkerInProcess> StartLeaderAsync(string flags, params string[] variables)
     {
         var worker = await StartAsync(flags, variables);
         try
         {
-            await worker.LeadsAsync();
+            await worker.WaitUntilLeaderAsync();
             return worker;
         }
         catch
@@ -70,13 +70,13 @@ internal sealed class WorkerInProcess : IAsyncDisposable
 
     public async Task<JsonElement> JobAsync(string job) => (await JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);
 
-    public Task UntilMembersAsync(int count) =>
+    public Task WaitForMembersAsync(int count) =>
         Wait.UntilAsync(async () => (await ElectionAsync()).GetProperty("members").GetArrayLength() == count, $"{count} members");
 
     public async Task<(int Status, string Text)> GetAsync(string path)
     {
-        using var answer = await Http.GetAsync(path);
-        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await Http.GetAsync(path);
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     public async Task<int> PostAsync(string path, string? token)
@@ -84,11 +84,11 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         using var request = new HttpRequestMessage(HttpMethod.Post, path);
         if (token is not null)
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
-        using var answer = await Http.SendAsync(request);
-        return (int)answer.StatusCode;
+        using var response = await Http.SendAsync(request);
+        return (int)response.StatusCode;
     }
 
-    public Task LeadsAsync() => Wait.UntilAsync(async () => (await GetAsync("/leader")).Status == 200, "the worker leads");
+    public Task WaitUntilLeaderAsync() => Wait.UntilAsync(async () => (await GetAsync("/leader")).Status == 200, "the worker leads");
 
     public Task StopAsync() => _app.StopAsync();
 
@@ -109,7 +109,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
 }
 
 /// <summary>A stream that captures a worker's standard output as lines.</summary>
-internal sealed class RememberedLines : MemoryStream
+internal sealed class CapturedOutput : MemoryStream
 {
     private readonly ConcurrentQueue<string> _lines = new();
 

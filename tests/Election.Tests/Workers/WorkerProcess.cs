@@ -13,14 +13,14 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// </summary>
     public static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
-    private const string Listening = "http://127.0.0.1:";
+    private const string AddressPrefix = "http://127.0.0.1:";
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentQueue<string> _output = new();
     private readonly ConcurrentQueue<string> _errors = new();
     private readonly Process _process;
-    private readonly Action<string>? _heard;
+    private readonly Action<string>? _onOutput;
 
     /// <summary>Starts a worker with the specified flags and environment variables (<c>NAME=value</c>).</summary>
     public WorkerProcess(string flags, params string[] variables)
@@ -29,12 +29,12 @@ internal sealed class WorkerProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts any process that prints a worker's event lines, and calls <paramref name="heard"/> for each line of
+    /// Starts any process that prints a worker's event lines, and calls <paramref name="onOutput"/> for each line of
     /// standard output as it arrives.
     /// </summary>
-    public WorkerProcess(ProcessStartInfo info, IEnumerable<string> variables, Action<string>? heard = null)
+    public WorkerProcess(ProcessStartInfo info, IEnumerable<string> variables, Action<string>? onOutput = null)
     {
-        _heard = heard;
+        _onOutput = onOutput;
         info.RedirectStandardOutput = true;
         info.RedirectStandardError = true;
         // The default on Windows is the code page of the console.
@@ -44,11 +44,11 @@ internal sealed class WorkerProcess : IAsyncDisposable
         _process = Process.Start(info)!;
         _process.OutputDataReceived += (_, line) =>
         {
-            Remember(_output, line.Data);
+            Capture(_output, line.Data);
             if (line.Data is not null)
-                _heard?.Invoke(line.Data);
+                _onOutput?.Invoke(line.Data);
         };
-        _process.ErrorDataReceived += (_, line) => Remember(_errors, line.Data);
+        _process.ErrorDataReceived += (_, line) => Capture(_errors, line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
@@ -58,15 +58,15 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     public int Id => _process.Id;
 
-    public bool HasEnded => _process.HasExited;
+    public bool HasExited => _process.HasExited;
 
     public IReadOnlyList<string> Output => [.. _output];
 
     public IReadOnlyList<string> Errors => [.. _errors];
 
     /// <summary>The address that the worker listens on, or null until it has printed it.</summary>
-    public string? Address => Output.FirstOrDefault(l => l.Contains(Listening, StringComparison.Ordinal)) is { } line
-        ? line[line.IndexOf(Listening, StringComparison.Ordinal)..].Split(' ')[0]
+    public string? Address => Output.FirstOrDefault(l => l.Contains(AddressPrefix, StringComparison.Ordinal)) is { } line
+        ? line[line.IndexOf(AddressPrefix, StringComparison.Ordinal)..].Split(' ')[0]
         : null;
 
     public bool BecameLeader => Output.Any(l => l.Contains("BECAME LEADER", StringComparison.Ordinal));
@@ -88,20 +88,20 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// Waits until the worker is listening. On a busy machine, startup takes longer than the timeouts that tests allow
     /// for an election.
     /// </summary>
-    public async Task ListensAsync()
+    public async Task WaitUntilListeningAsync()
     {
-        await Wait.UntilAsync(() => Address is not null || HasEnded, "the worker is listening", within: StartTimeout);
-        Assert.False(HasEnded, string.Join('\n', Errors));
+        await Wait.UntilAsync(() => Address is not null || HasExited, "the worker is listening", within: StartTimeout);
+        Assert.False(HasExited, string.Join('\n', Errors));
     }
 
     public void Stop() => Signal.Send(_process.Id, Signal.Terminate);
 
     public void CloseInput() => _process.StandardInput.Close();
 
-    public async Task<int> EndAsync()
+    public async Task<int> WaitForExitAsync()
     {
-        using var limit = new CancellationTokenSource(Limit);
-        await _process.WaitForExitAsync(limit.Token);
+        using var timeout = new CancellationTokenSource(ExitTimeout);
+        await _process.WaitForExitAsync(timeout.Token);
         return _process.ExitCode;
     }
 
@@ -109,11 +109,11 @@ internal sealed class WorkerProcess : IAsyncDisposable
     {
         if (!_process.HasExited)
             _process.Kill();
-        await EndAsync();
+        await WaitForExitAsync();
         _process.Dispose();
     }
 
-    private static void Remember(ConcurrentQueue<string> lines, string? line)
+    private static void Capture(ConcurrentQueue<string> lines, string? line)
     {
         if (line is not null && lines.Count < 10_000)
             lines.Enqueue(line);

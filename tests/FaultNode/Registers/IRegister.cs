@@ -7,11 +7,11 @@ internal interface IRegister
     /// <exception cref="StaleTermException">The fence rejected the write.</exception>
     Task WriteAsync(Term term, CancellationToken cancellationToken);
 
-    public static IRegister Open(string? where, IElectionStore store) => where?.Split(':', 2) switch
+    public static IRegister Open(string? location, IElectionStore store) => location?.Split(':', 2) switch
     {
         ["redis", var connectionString] => new RedisRegister(connectionString),
         ["postgres", var connectionString] => new PostgresRegister(connectionString),
-        [ValueRegister.Word, ..] => new ValueRegister(store),
+        [ValueRegister.CommandName, ..] => new ValueRegister(store),
         _ => new LedgerRegister(store),
     };
 }

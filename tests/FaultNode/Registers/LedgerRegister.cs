@@ -5,8 +5,8 @@ internal sealed class LedgerRegister(ILedger ledger) : IRegister
 {
     public const string Log = "register";
 
-    private const int Kept = 500;
+    private const int MaxEntries = 500;
 
     public Task WriteAsync(Term term, CancellationToken cancellationToken) =>
-        ledger.AppendAsync(term, Log, $"{term.Token}", Kept, cancellationToken).AsTask();
+        ledger.AppendAsync(term, Log, $"{term.Token}", MaxEntries, cancellationToken).AsTask();
 }

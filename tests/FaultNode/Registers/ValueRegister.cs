@@ -5,7 +5,7 @@ namespace AspireElection.FaultNodes.Registers;
 /// </summary>
 internal sealed class ValueRegister(ILedger ledger) : IRegister
 {
-    public const string Word = "value";
+    public const string CommandName = "value";
 
     public const string Key = "register";
 

@@ -12,7 +12,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 /// </summary>
 internal sealed class BaseImageRegistry : IDisposable
 {
-    private const string Json = "application/vnd.docker.distribution.manifest.v2+json";
+    private const string ManifestMediaType = "application/vnd.docker.distribution.manifest.v2+json";
 
     private readonly HttpListener _listener = new();
     private readonly Dictionary<string, byte[]> _blobs = [];
@@ -20,31 +20,31 @@ internal sealed class BaseImageRegistry : IDisposable
 
     public BaseImageRegistry()
     {
-        var layer = Layer();
+        var layer = CreateLayer();
         var config = Encoding.UTF8.GetBytes($$"""
             {"architecture":"amd64","os":"linux","rootfs":{"type":"layers","diff_ids":["{{Digest(layer)}}"]},"history":[{"created_by":"a test"}],
              "config":{"Env":["PATH=/usr/bin","APP_UID=1654","ASPNETCORE_HTTP_PORTS=8080"] } }
             """);
-        var packed = Packed(layer);
+        var compressed = Compress(layer);
         _blobs[Digest(config)] = config;
-        _blobs[Digest(packed)] = packed;
+        _blobs[Digest(compressed)] = compressed;
         _manifest = Encoding.UTF8.GetBytes($$"""
-            {"schemaVersion":2,"mediaType":"{{Json}}",
+            {"schemaVersion":2,"mediaType":"{{ManifestMediaType}}",
              "config":{"mediaType":"application/vnd.docker.container.image.v1+json","size":{{config.Length}},"digest":"{{Digest(config)}}"},
-             "layers":[{"mediaType":"application/vnd.docker.image.rootfs.diff.tar.gzip","size":{{packed.Length}},"digest":"{{Digest(packed)}}"}]}
+             "layers":[{"mediaType":"application/vnd.docker.image.rootfs.diff.tar.gzip","size":{{compressed.Length}},"digest":"{{Digest(compressed)}}"}]}
             """);
         var port = LoopbackPort.Free();
         Image = $"localhost:{port}/base:latest";
         _listener.Prefixes.Add($"http://localhost:{port}/");
         _listener.Start();
-        _ = AnswerAsync();
+        _ = ServeAsync();
     }
 
     public string Image { get; }
 
     public void Dispose() => _listener.Close();
 
-    private async Task AnswerAsync()
+    private async Task ServeAsync()
     {
         try
         {
@@ -56,7 +56,7 @@ internal sealed class BaseImageRegistry : IDisposable
                 context.Response.StatusCode = content is null ? 404 : 200;
                 if (content is not null)
                 {
-                    context.Response.ContentType = content == _manifest ? Json : "application/octet-stream";
+                    context.Response.ContentType = content == _manifest ? ManifestMediaType : "application/octet-stream";
                     context.Response.Headers["Docker-Content-Digest"] = Digest(content);
                     await context.Response.OutputStream.WriteAsync(content);
                 }
@@ -70,7 +70,7 @@ internal sealed class BaseImageRegistry : IDisposable
         }
     }
 
-    private static byte[] Layer()
+    private static byte[] CreateLayer()
     {
         var tar = new MemoryStream();
         using (var writer = new TarWriter(tar, leaveOpen: true))
@@ -78,12 +78,12 @@ internal sealed class BaseImageRegistry : IDisposable
         return tar.ToArray();
     }
 
-    private static byte[] Packed(byte[] layer)
+    private static byte[] Compress(byte[] layer)
     {
-        var packed = new MemoryStream();
-        using (var gzip = new GZipStream(packed, CompressionLevel.Fastest, leaveOpen: true))
+        var compressed = new MemoryStream();
+        using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest, leaveOpen: true))
             gzip.Write(layer);
-        return packed.ToArray();
+        return compressed.ToArray();
     }
 
     private static string Digest(byte[] content) => $"sha256:{Convert.ToHexStringLower(SHA256.HashData(content))}";

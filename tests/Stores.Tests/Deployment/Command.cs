@@ -1,29 +1,29 @@
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
 using AspireElection.Tests.Machine;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Runs a command to completion in the repository root, as a user would.</summary>
 internal static class Command
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(8);
 
     /// <summary>The build configuration of the tests, which the other projects were built with as well.</summary>
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Name;
 
     /// <summary>Returns the path of the assembly that another project of the solution builds.</summary>
-    public static string Built(string project) => Path.Combine(SourceFolder.Root, "artifacts", "bin", project, Configuration, $"{project}.dll");
+    public static string AssemblyPath(string project) => Path.Combine(SourceFolder.Root, "artifacts", "bin", project, Configuration, $"{project}.dll");
 
     /// <summary>
     /// The path of a tool that <c>eng/servers.sh</c> can fetch. Skips the test if the tool is unavailable.
     /// </summary>
-    public static string Tool(string name) => Programs.Need(name, () => ServerExecutable.Find(name)).Path;
+    public static string Tool(string name) => Programs.Require(name, () => ServerExecutable.Find(name)).Path;
 
-    public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(string program, string[] arguments, params (string Name, string? Value)[] variables)
+    public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(string executable, string[] arguments, params (string Name, string? Value)[] variables)
     {
-        var info = new ProcessStartInfo(program, arguments)
+        var info = new ProcessStartInfo(executable, arguments)
         {
             WorkingDirectory = SourceFolder.Root,
             RedirectStandardOutput = true,
@@ -32,12 +32,12 @@ internal static class Command
         foreach (var (name, value) in variables)
             info.Environment[name] = value;
         using var process = Process.Start(info)!;
-        using var limit = new CancellationTokenSource(s_limit);
+        using var timeout = new CancellationTokenSource(s_timeout);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(limit.Token);
-            var errors = process.StandardError.ReadToEndAsync(limit.Token);
-            await process.WaitForExitAsync(limit.Token);
+            var output = process.StandardOutput.ReadToEndAsync(timeout.Token);
+            var errors = process.StandardError.ReadToEndAsync(timeout.Token);
+            await process.WaitForExitAsync(timeout.Token);
             return (process.ExitCode, await output, await errors);
         }
         finally
@@ -48,10 +48,10 @@ internal static class Command
     }
 
     /// <summary>Runs a command, asserts that it succeeds, and returns its output.</summary>
-    public static async Task<string> SucceedAsync(string program, string[] arguments, params (string Name, string? Value)[] variables)
+    public static async Task<string> SucceedAsync(string executable, string[] arguments, params (string Name, string? Value)[] variables)
     {
-        var (exitCode, output, errors) = await RunAsync(program, arguments, variables);
-        Assert.True(exitCode == 0, $"{program} {string.Join(' ', arguments)} exited with code {exitCode}:\n{output}\n{errors}");
+        var (exitCode, output, errors) = await RunAsync(executable, arguments, variables);
+        Assert.True(exitCode == 0, $"{executable} {string.Join(' ', arguments)} exited with code {exitCode}:\n{output}\n{errors}");
         return output;
     }
 }

@@ -1,4 +1,4 @@
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 using YamlDotNet.Core;
 using YamlDotNet.Serialization;
 

@@ -1,5 +1,5 @@
 using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
@@ -33,37 +33,37 @@ public sealed class ComposeTests
         var started = new Dictionary<string, WorkerProcess>();
         foreach (var worker in file.Workers)
             started[worker] = Start(worker);
-        await LeadsAsync("worker-1");
+        await WaitUntilLeaderAsync("worker-1");
 
         var killed = started["worker-1"];
         Signal.Send(killed.Id, Signal.Kill);
-        await killed.EndAsync();
-        await LeadsAsync("worker-2");
+        await killed.WaitForExitAsync();
+        await WaitUntilLeaderAsync("worker-2");
 
         started["worker-1"] = Start("worker-1");
-        await LeadsAsync("worker-1");
+        await WaitUntilLeaderAsync("worker-1");
         Assert.Contains(started["worker-2"].Output, l => l.EndsWith("reason=preempted", StringComparison.Ordinal));
 
         started["worker-1"].Stop();
-        Assert.Equal(0, await started["worker-1"].EndAsync());
-        await LeadsAsync("worker-2");
+        Assert.Equal(0, await started["worker-1"].WaitForExitAsync());
+        await WaitUntilLeaderAsync("worker-2");
         // The worker already uses the image's port setting, so the web server must not warn about it.
         Assert.DoesNotContain(started.Values.SelectMany(w => w.Errors), l => l.Contains("HTTP_PORTS", StringComparison.Ordinal));
 
-        WorkerProcess Start(string worker) => processes.Own(ContainerProcess.Start(
+        WorkerProcess Start(string worker) => processes.Track(ContainerProcess.Start(
             Path.Combine(SourceFolder.Root, "artifacts", "publish", "Workers", Command.Configuration), "Workers.dll",
             file.Environment(worker, postgres.Password).ToDictionary(v => v.Key, v =>
                 // This is the only host name that resolves only in the container network.
                 v.Value.Replace("Host=postgres;", $"Host=127.0.0.1;Port={postgres.Port};", StringComparison.Ordinal))));
 
-        Task LeadsAsync(string worker) => Wait.UntilAsync(
+        Task WaitUntilLeaderAsync(string worker) => Wait.UntilAsync(
             () => started.All(w => IsLeader(w.Value) == (w.Key == worker)),
             $"{worker} is the only leader",
-            processes.Printed,
+            processes.GetOutput,
             // A leader yields to a higher-priority candidate only after its first lease duration, which is 10 s.
             TimeSpan.FromMinutes(1));
     }
 
-    private static bool IsLeader(WorkerProcess worker) => !worker.HasEnded && worker.Output.LastOrDefault(l =>
+    private static bool IsLeader(WorkerProcess worker) => !worker.HasExited && worker.Output.LastOrDefault(l =>
         l.Contains("BECAME LEADER", StringComparison.Ordinal) || l.Contains("LOST LEADERSHIP", StringComparison.Ordinal))?.Contains("BECAME", StringComparison.Ordinal) == true;
 }

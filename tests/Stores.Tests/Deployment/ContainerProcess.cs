@@ -13,7 +13,7 @@ internal static class ContainerProcess
     /// <summary>
     /// Mounts the application and an empty temporary directory in a private namespace. Everything else is read-only.
     /// </summary>
-    private const string Arrange =
+    private const string SetupScript =
         """
         mount --bind "$1" /mnt && mount -t tmpfs -o mode=1777 tmpfs /tmp &&
           mount -t tmpfs -o ro tmpfs /dev/shm && mount -o remount,bind,ro / || exit 70
@@ -21,11 +21,11 @@ internal static class ContainerProcess
         cd /mnt && exec setpriv --reuid=1654 --regid=1654 --clear-groups --no-new-privs "$@"
         """;
 
-    public static WorkerProcess Start(string folder, string program, IReadOnlyDictionary<string, string> environment)
+    public static WorkerProcess Start(string folder, string assembly, IReadOnlyDictionary<string, string> environment)
     {
         var info = Environment.IsPrivilegedProcess && OperatingSystem.IsLinux()
-            ? new ProcessStartInfo("unshare", ["--mount", "sh", "-c", Arrange, "sh", folder, "dotnet", program])
-            : new ProcessStartInfo("dotnet", [program]) { WorkingDirectory = folder };
+            ? new ProcessStartInfo("unshare", ["--mount", "sh", "-c", SetupScript, "sh", folder, "dotnet", assembly])
+            : new ProcessStartInfo("dotnet", [assembly]) { WorkingDirectory = folder };
         info.Environment.Clear();
         info.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
         info.Environment["ASPNETCORE_HTTP_PORTS"] = "0";

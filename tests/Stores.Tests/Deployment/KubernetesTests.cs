@@ -1,5 +1,5 @@
 using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
@@ -12,7 +12,7 @@ public sealed class KubernetesTests(KubernetesServer server)
     public async Task The_API_server_accepts_every_resource()
     {
         using var home = new LockFolder();
-        var taken = await Command.SucceedAsync(
+        var output = await Command.SucceedAsync(
             Command.Tool("kubectl"),
             [
                 $"--server=https://127.0.0.1:{server.Port}", "--insecure-skip-tls-verify", "--token=admin",
@@ -24,6 +24,6 @@ public sealed class KubernetesTests(KubernetesServer server)
                 "deployment.apps/dashboard", "deployment.apps/worker", "role.rbac.authorization.k8s.io/election", "rolebinding.rbac.authorization.k8s.io/election",
                 "service/dashboard", "service/worker", "serviceaccount/election",
             ],
-            taken.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' ')[0]).Order(StringComparer.Ordinal));
+            output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' ')[0]).Order(StringComparer.Ordinal));
     }
 }

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
@@ -42,9 +42,9 @@ public sealed partial class PackageTests
               </ItemGroup>
             </Project>
             """);
-        var program = Program().Match(await File.ReadAllTextAsync(Path.Combine(SourceFolder.Root, "README.md"))).Groups[1].Value;
-        Assert.Contains(".UseFile()", program, StringComparison.Ordinal);
-        await File.WriteAllTextAsync($"{folder.Path}/Program.cs", program.Replace(".UseFile()", ".UseRedis(\"redis\")", StringComparison.Ordinal));
+        var source = CodeBlockPattern().Match(await File.ReadAllTextAsync(Path.Combine(SourceFolder.Root, "README.md"))).Groups[1].Value;
+        Assert.Contains(".UseFile()", source, StringComparison.Ordinal);
+        await File.WriteAllTextAsync($"{folder.Path}/Program.cs", source.Replace(".UseFile()", ".UseRedis(\"redis\")", StringComparison.Ordinal));
         await Command.SucceedAsync("dotnet", ["build", $"{folder.Path}/App.csproj", "-v", "q", "-o", $"{folder.Path}/built"]);
         var restored = await File.ReadAllTextAsync($"{folder.Path}/obj/project.assets.json");
         Assert.Contains("\"StackExchange.Redis/2.", restored, StringComparison.Ordinal);
@@ -56,9 +56,9 @@ public sealed partial class PackageTests
         await Wait.UntilAsync(
             () => running.Output.Any(l => l.StartsWith("Only the leader says this.", StringComparison.Ordinal)), "the application leads", () => string.Join('\n', running.Output.Concat(running.Errors)), WorkerProcess.StartTimeout);
         running.Stop();
-        Assert.Equal(0, await running.EndAsync());
+        Assert.Equal(0, await running.WaitForExitAsync());
     }
 
     [GeneratedRegex("(?s)```csharp\n(.*?)```")]
-    private static partial Regex Program();
+    private static partial Regex CodeBlockPattern();
 }

@@ -5,10 +5,10 @@ namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Reads the manifest that the AppHost publishes, as a deployment tool would.</summary>
 /// <param name="text">The manifest.</param>
-/// <param name="places">The host and port of each container.</param>
+/// <param name="endpoints">The host and port of each container.</param>
 /// <param name="secrets">The parameter values.</param>
 internal sealed partial class PublishedManifest(
-    string text, IReadOnlyDictionary<string, (string Host, int Port)> places, IReadOnlyDictionary<string, string> secrets)
+    string text, IReadOnlyDictionary<string, (string Host, int Port)> endpoints, IReadOnlyDictionary<string, string> secrets)
 {
     private readonly JsonElement _resources = JsonDocument.Parse(text).RootElement.GetProperty("resources");
 
@@ -44,7 +44,7 @@ internal sealed partial class PublishedManifest(
             return Resolve(resource.GetProperty(path[0]).GetString()!);
         if (path is ["value"])
             return secrets[name];
-        var (host, port) = places[name];
+        var (host, port) = endpoints[name];
         var binding = path is ["bindings", var named, _] ? resource.GetProperty("bindings").GetProperty(named) : throw new FormatException(match.Value);
         return path[2] switch
         {

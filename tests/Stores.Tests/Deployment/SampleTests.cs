@@ -21,7 +21,7 @@ public sealed class SampleTests
             await using var found = database.CreateCommand("SELECT to_regclass('reports')::text");
             return await found.ExecuteScalarAsync() is "reports";
         });
-        await EndAsync(worker);
+        await StopAsync(worker);
     }
 
     [Fact]
@@ -38,14 +38,14 @@ public sealed class SampleTests
                 return false;
             using var a = await http.PostAsync(new Uri($"{first}/reindex?all=1"), null);
             using var b = await http.PostAsync(new Uri($"{second}/reindex?all=1"), null);
-            var (leads, follows, leader) = a.StatusCode == HttpStatusCode.OK ? (a, b, first) : (b, a, second);
-            return leads.StatusCode == HttpStatusCode.OK && follows.StatusCode == HttpStatusCode.TemporaryRedirect && follows.Headers.Location!.AbsoluteUri == $"{leader}/reindex?all=1";
+            var (leaderResponse, followerResponse, leader) = a.StatusCode == HttpStatusCode.OK ? (a, b, first) : (b, a, second);
+            return leaderResponse.StatusCode == HttpStatusCode.OK && followerResponse.StatusCode == HttpStatusCode.TemporaryRedirect && followerResponse.Headers.Location!.AbsoluteUri == $"{leader}/reindex?all=1";
         });
         await UntilAsync(one, "the election page shows the leader", async () =>
-            (await http.GetStringAsync(new Uri($"{one.Address}/election/"))) is var page && page.Contains(" has led shop since ", StringComparison.Ordinal) && !page.Contains("Run a drill", StringComparison.Ordinal));
+            (await http.GetStringAsync(new Uri($"{one.Address}/election/"))) is var page && page.Contains(" has led shop since ", StringComparison.Ordinal) && !page.Contains("run-a-drill", StringComparison.Ordinal));
         await UntilAsync(two, "the replica is healthy", async () => await http.GetStringAsync(new Uri($"{two.Address}/health")) == "Healthy");
-        await EndAsync(one);
-        await EndAsync(two);
+        await StopAsync(one);
+        await StopAsync(two);
     }
 
     [Fact]
@@ -53,22 +53,22 @@ public sealed class SampleTests
     {
         using var folder = new LockFolder();
         // A shell's background job ignores SIGINT, its children inherit that, and .NET then installs no handler.
-        await using var program = new WorkerProcess(
-            new ProcessStartInfo("env", ["--default-signal=INT", "dotnet", Command.Built("ConsoleApp")]), [$"TMPDIR={folder.Path}"]);
-        await UntilAsync(program, "the sample runs its work", () => Task.FromResult(program.Output.Any(l => l.EndsWith("I am the only one who works", StringComparison.Ordinal))));
-        Signal.Send(program.Id, 2);
-        Assert.Equal(0, await program.EndAsync());
+        await using var process = new WorkerProcess(
+            new ProcessStartInfo("env", ["--default-signal=INT", "dotnet", Command.AssemblyPath("ConsoleApp")]), [$"TMPDIR={folder.Path}"]);
+        await UntilAsync(process, "the sample runs its work", () => Task.FromResult(process.Output.Any(l => l.EndsWith("This process is the leader", StringComparison.Ordinal))));
+        Signal.Send(process.Id, 2);
+        Assert.Equal(0, await process.WaitForExitAsync());
     }
 
     private static WorkerProcess Start(string sample, params string[] variables) =>
-        new(new ProcessStartInfo("dotnet", $"\"{Command.Built(sample)}\"") { WorkingDirectory = Path.GetDirectoryName(Command.Built(sample)) }, variables);
+        new(new ProcessStartInfo("dotnet", $"\"{Command.AssemblyPath(sample)}\"") { WorkingDirectory = Path.GetDirectoryName(Command.AssemblyPath(sample)) }, variables);
 
-    private static Task UntilAsync(WorkerProcess program, string what, Func<Task<bool>> holds) => Wait.UntilAsync(
+    private static Task UntilAsync(WorkerProcess process, string description, Func<Task<bool>> condition) => Wait.UntilAsync(
         async () =>
         {
             try
             {
-                return await holds();
+                return await condition();
             }
             catch (HttpRequestException)
             {
@@ -76,11 +76,11 @@ public sealed class SampleTests
                 return false;
             }
         },
-        what, () => string.Join('\n', program.Output.Concat(program.Errors)), TimeSpan.FromMinutes(1));
+        description, () => string.Join('\n', process.Output.Concat(process.Errors)), TimeSpan.FromMinutes(1));
 
-    private static async Task EndAsync(WorkerProcess program)
+    private static async Task StopAsync(WorkerProcess process)
     {
-        program.Stop();
-        Assert.Equal(0, await program.EndAsync());
+        process.Stop();
+        Assert.Equal(0, await process.WaitForExitAsync());
     }
 }

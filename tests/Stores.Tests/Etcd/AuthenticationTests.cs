@@ -13,40 +13,40 @@ public sealed class AuthenticationTests(EtcdServer server) : EtcdTests(server)
     public async Task A_leader_keeps_its_term_when_authentication_is_enabled_and_disabled()
     {
         await CreateUsersAsync();
-        using var root = Calls(As("root"));
+        using var root = CreateClient(As("root"));
         var (leader, follower, observer) = (Store(As("node")), Store(As("node")), Store(As("node")));
-        var grant = await Acquire(leader, Stand("node-1"));
-        var waiting = Campaign(follower, Stand("node-2"));
-        await UntilInLine(2);
-        await observer.ListAsync(Election, Ending);
+        var grant = await Acquire(leader, CreateCandidacy("node-1"));
+        var waiting = Campaign(follower, CreateCandidacy("node-2"));
+        await UntilQueueLength(2);
+        await observer.ListAsync(Election, TestCancellation);
 
-        await EtcdFacts.AskAsync(Admin, (c, head) => c.Users.AuthEnableAsync(new AuthEnableRequest(), head));
+        await EtcdHelpers.SendAsync(Admin, (c, callOptions) => c.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
         await AssertLeadsAsync(leader, grant.Term);
         // This store's first request after the change is a watch, which etcd refuses differently.
-        Assert.Equal("node-1", (await SightedAsync(observer, s => s.Leader is not null)).Leader?.NodeId);
+        Assert.Equal("node-1", (await ObserveUntilAsync(observer, s => s.Leader is not null)).Leader?.NodeId);
 
-        await EtcdFacts.AskAsync(root, (c, head) => c.Users.AuthDisableAsync(new AuthDisableRequest(), head));
+        await EtcdHelpers.SendAsync(root, (c, callOptions) => c.Users.AuthDisableAsync(new AuthDisableRequest(), callOptions));
         await AssertLeadsAsync(leader, grant.Term);
 
-        await EtcdFacts.AskAsync(Admin, (c, head) => c.Users.AuthEnableAsync(new AuthEnableRequest(), head));
+        await EtcdHelpers.SendAsync(Admin, (c, callOptions) => c.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
         await AssertLeadsAsync(leader, grant.Term);
         Assert.False(waiting.IsCompleted);
-        await leader.ReleaseAsync(grant.Term, Ending);
-        await AssertLeadsAsync(follower, (await waiting.WaitAsync(Bound)).Term);
+        await leader.ReleaseAsync(grant.Term, TestCancellation);
+        await AssertLeadsAsync(follower, (await waiting.WaitAsync(WaitTimeout)).Term);
     }
 
     private string As(string user) => $"{Server.ConnectionString};Username={user};Password={Password}";
 
     private async Task AssertLeadsAsync(EtcdStore store, Term term)
     {
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
-        await store.AppendAsync(term, "log", "entry", keep: 10, Ending);
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
+        await store.AppendAsync(term, "log", "entry", keep: 10, TestCancellation);
     }
 
     /// <summary>Creates <c>root</c>, and <c>node</c> with only the documented permissions.</summary>
     private async Task CreateUsersAsync()
     {
-        await EtcdFacts.AskAsync(Admin, (c, head) => c.Users.RoleAddAsync(new() { Name = "node" }, head));
+        await EtcdHelpers.SendAsync(Admin, (c, callOptions) => c.Users.RoleAddAsync(new() { Name = "node" }, callOptions));
         foreach (var prefix in (string[])["election:", $"{Election}/"])
         {
             var permission = new Authpb.Permission
@@ -55,16 +55,16 @@ public sealed class AuthenticationTests(EtcdServer server) : EtcdTests(server)
                 Key = Google.Protobuf.ByteString.CopyFromUtf8(prefix),
                 RangeEnd = EtcdKeys.EndOf(prefix),
             };
-            await EtcdFacts.AskAsync(
-                Admin, (c, head) => c.Users.RoleGrantPermissionAsync(new() { Name = "node", Perm = permission }, head));
+            await EtcdHelpers.SendAsync(
+                Admin, (c, callOptions) => c.Users.RoleGrantPermissionAsync(new() { Name = "node", Perm = permission }, callOptions));
         }
 
         foreach (var user in (string[])["root", "node"])
         {
-            await EtcdFacts.AskAsync(
-                Admin, (c, head) => c.Users.UserAddAsync(new() { Name = user, Password = Password }, head));
-            await EtcdFacts.AskAsync(
-                Admin, (c, head) => c.Users.UserGrantRoleAsync(new() { User = user, Role = user }, head));
+            await EtcdHelpers.SendAsync(
+                Admin, (c, callOptions) => c.Users.UserAddAsync(new() { Name = user, Password = Password }, callOptions));
+            await EtcdHelpers.SendAsync(
+                Admin, (c, callOptions) => c.Users.UserGrantRoleAsync(new() { User = user, Role = user }, callOptions));
         }
     }
 }

@@ -11,13 +11,13 @@ public sealed class EtcdConformance(EtcdServer server)
     protected override Func<Task>? Wipe => WipeAsync;
 
     /// <summary>Candidates with equal priority are ordered by arrival.</summary>
-    protected override bool OrdersEqualsByNodeId => false;
+    protected override bool BreaksTiesByNodeId => false;
 
-    protected override bool RenewsForLonger => false;
+    protected override bool SupportsLongerRenewal => false;
 
-    protected override Task<EtcdStore> CreateStoreAsync() => Task.FromResult(EtcdFacts.Store(server));
+    protected override Task<EtcdStore> CreateStoreAsync() => Task.FromResult(EtcdHelpers.CreateStore(server));
 
-    protected override async Task<int> CountWaitingAsync(string election) => await EtcdFacts.CountWaitingAsync(server, election);
+    protected override async Task<int> CountWaitingAsync(string election) => await EtcdHelpers.CountWaitingAsync(server, election);
 
     private Task WipeAsync() => server.RestartAsync(keepData: false);
 }

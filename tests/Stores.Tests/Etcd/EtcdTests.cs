@@ -10,18 +10,18 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Etcd;
 
 /// <summary>The base class for test classes that each use a dedicated etcd server.</summary>
-public abstract class EtcdTests(EtcdServer server) : StoreFacts, IClassFixture<EtcdServer>
+public abstract class EtcdTests(EtcdServer server) : StoreTestBase, IClassFixture<EtcdServer>
 {
     /// <summary>
     /// How late a lease may expire on an idle machine: etcd checks for expired leases twice a second.
     /// </summary>
-    protected static readonly TimeSpan Lateness = TimeSpan.FromSeconds(1);
+    protected static readonly TimeSpan MaxExpiryDelay = TimeSpan.FromSeconds(1);
 
-    private EtcdCalls? _admin;
+    private EtcdClient? _admin;
 
     protected EtcdServer Server { get; } = server;
 
-    internal EtcdCalls Admin => _admin ??= Calls(Server.ConnectionString);
+    internal EtcdClient Admin => _admin ??= CreateClient(Server.ConnectionString);
 
     public override async ValueTask DisposeAsync()
     {
@@ -33,31 +33,31 @@ public abstract class EtcdTests(EtcdServer server) : StoreFacts, IClassFixture<E
     /// Starts <c>etcdctl elect</c> as an external candidate, which prints each leader's key and value. Without a value
     /// it only listens.
     /// </summary>
-    internal WorkerProcess Foreign(string? value)
+    internal WorkerProcess StartEtcdctl(string? value)
     {
-        var found = Programs.Need("etcd", () => ServerExecutable.Find("etcdctl"));
+        var found = Programs.Require("etcd", () => ServerExecutable.Find("etcdctl"));
         string[] arguments = ["--endpoints", Server.ConnectionString, "elect", .. value is null ? new[] { "--listen", Election } : [Election, value]];
         return new WorkerProcess(new ProcessStartInfo(found.Path, arguments), ["ETCDCTL_API=3"]);
     }
 
-    internal static EtcdCalls Calls(string connectionString) => new(EtcdOptions.Parse(connectionString), BootClock.Instance);
+    internal static EtcdClient CreateClient(string connectionString) => new(EtcdOptions.Parse(connectionString), BootClock.Instance);
 
     protected EtcdStore Store(string? connectionString = null) =>
-        Keep(new EtcdStore(EtcdOptions.Parse(connectionString ?? Server.ConnectionString), Clock));
+        DisposeAfterTest(new EtcdStore(EtcdOptions.Parse(connectionString ?? Server.ConnectionString), Clock));
 
-    internal Task<SeatLook> LookAsync() => EtcdFacts.LookAsync(Admin, Election);
+    internal Task<LeaseSnapshot> ReadSnapshotAsync() => EtcdHelpers.ReadSnapshotAsync(Admin, Election);
 
     /// <summary>Waits until the queue has the given number of entries, including the leader's.</summary>
-    protected Task UntilInLine(int count) => Until(async () => (await LookAsync()).Line.Count == count, $"the queue has {count} entries");
+    protected Task UntilQueueLength(int count) => Until(async () => (await ReadSnapshotAsync()).Queue.Count == count, $"the queue has {count} entries");
 
     /// <summary>Observes the election until a sighting matches the predicate.</summary>
-    protected async Task<Sighting> SightedAsync(EtcdStore store, Func<Sighting, bool> fits)
+    protected async Task<Sighting> ObserveUntilAsync(EtcdStore store, Func<Sighting, bool> predicate)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(Ending);
-        limit.CancelAfter(Bound);
-        await foreach (var sighting in store.ObserveAsync(Election, limit.Token))
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestCancellation);
+        timeout.CancelAfter(WaitTimeout);
+        await foreach (var sighting in store.ObserveAsync(Election, timeout.Token))
         {
-            if (fits(sighting))
+            if (predicate(sighting))
                 return sighting;
         }
 

@@ -11,27 +11,27 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
     public async Task An_idle_follower_sends_at_most_three_requests_per_lease_duration_including_heartbeats()
     {
         const int Leases = 6;
-        var lease = TimeSpan.FromSeconds(2);
-        await using var leader = new Candidate(Election, Store(), new ElectionOptions { NodeId = "leader", LeaseDuration = lease });
-        await leader.UntilLeadingAsync().WaitAsync(Bound);
+        var leaseDuration = TimeSpan.FromSeconds(2);
+        await using var leader = new Candidate(Election, Store(), new ElectionOptions { NodeId = "leader", LeaseDuration = leaseDuration });
+        await leader.UntilLeadingAsync().WaitAsync(WaitTimeout);
         await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString);
         await using var follower = new Candidate(
-            Election, Store(proxy.Address), new ElectionOptions { NodeId = "follower", LeaseDuration = lease });
+            Election, Store(proxy.Address), new ElectionOptions { NodeId = "follower", LeaseDuration = leaseDuration });
         await follower.StartAsync();
-        await UntilInLine(2);
+        await UntilQueueLength(2);
         await Until(() => follower.Members.Count == 2 && follower.Leader is not null, "the follower sees the leader and both members");
         // The follower's second heartbeat comes at a random point in its period.
-        await Task.Delay(lease);
+        await Task.Delay(leaseDuration);
         // A stalled machine causes an extra read, so the idle rate only has to hold in one of three windows.
         var rate = double.MaxValue;
         for (var window = 0; window < 3 && rate > 3; window++)
         {
-            var (before, started) = (proxy.Asked.Count, BootClock.Instance.GetTimestamp());
-            await Task.Delay(lease * Leases);
-            var leases = BootClock.Instance.GetElapsedTime(started) / lease;
-            rate = (proxy.Asked.Count - before) / leases;
-            output.WriteLine(string.Join(' ', proxy.Asked.Skip(before).Select(a => a.Method)));
-            output.WriteLine($"{proxy.Asked.Count - before} requests in {leases:0.00} lease durations: {rate:0.00} per lease duration");
+            var (before, started) = (proxy.Requests.Count, BootClock.Instance.GetTimestamp());
+            await Task.Delay(leaseDuration * Leases);
+            var leases = BootClock.Instance.GetElapsedTime(started) / leaseDuration;
+            rate = (proxy.Requests.Count - before) / leases;
+            output.WriteLine(string.Join(' ', proxy.Requests.Skip(before).Select(a => a.Method)));
+            output.WriteLine($"{proxy.Requests.Count - before} requests in {leases:0.00} lease durations: {rate:0.00} per lease duration");
         }
 
         Assert.True(rate <= 3, $"{rate:0.00} requests per lease duration in the last of three windows");
@@ -47,21 +47,21 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
         List<IAsyncEnumerator<Sighting>> watching = [];
         for (var i = 0; i < 5; i++)
         {
-            watching.Add(store.ObserveAsync($"{Election}-{i}", Ending).GetAsyncEnumerator());
-            Assert.True(await watching[i].MoveNextAsync().AsTask().WaitAsync(Bound));
+            watching.Add(store.ObserveAsync($"{Election}-{i}", TestCancellation).GetAsyncEnumerator());
+            Assert.True(await watching[i].MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
         }
 
         // Expect one read per election, and one watch.
-        await Until(() => proxy.Asked.Count >= 6, "the watch is open");
-        Assert.Equal(6, proxy.Asked.Count);
+        await Until(() => proxy.Requests.Count >= 6, "the watch is open");
+        Assert.Equal(6, proxy.Requests.Count);
         foreach (var observer in watching)
         {
             var next = observer.MoveNextAsync().AsTask();
-            await Store().AcquireAsync(new Candidacy($"{Election}-{watching.IndexOf(observer)}", new CandidateId("n", Guid.NewGuid().ToString("N")), TimeSpan.FromMinutes(1)), Ending);
-            Assert.True(await next.WaitAsync(Bound));
+            await Store().AcquireAsync(new Candidacy($"{Election}-{watching.IndexOf(observer)}", new CandidateId("n", Guid.NewGuid().ToString("N")), TimeSpan.FromMinutes(1)), TestCancellation);
+            Assert.True(await next.WaitAsync(WaitTimeout));
             Assert.Equal("n", observer.Current.Leader?.NodeId);
         }
 
-        Assert.Equal(6, proxy.Asked.Count);
+        Assert.Equal(6, proxy.Requests.Count);
     }
 }

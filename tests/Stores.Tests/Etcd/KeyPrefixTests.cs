@@ -15,21 +15,21 @@ public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
         var options = EtcdOptions.Parse(Server.ConnectionString);
         await using var shop = new EtcdStore(options.WithPrefix("shop:"), BootClock.Instance);
         await using var bank = new EtcdStore(options.WithPrefix("bank:"), BootClock.Instance);
-        var held = await shop.AcquireAsync(Stand("a"), Ending);
-        await bank.AcquireAsync(Stand("b"), Ending);
-        await shop.HeartbeatAsync(new Member(Election, new CandidateId("a", "1"), Role.Leader, 0, null, 0), Ending);
-        await shop.WriteAsync(held.Term, "key", "value", Ending);
-        Assert.Equal("value", (await shop.ReadAsync(Election, "k", Ending))["key"]);
-        Assert.Empty(await bank.ListAsync(Election, Ending));
+        var held = await shop.AcquireAsync(CreateCandidacy("a"), TestCancellation);
+        await bank.AcquireAsync(CreateCandidacy("b"), TestCancellation);
+        await shop.HeartbeatAsync(new Member(Election, new CandidateId("a", "1"), Role.Leader, 0, null, 0), TestCancellation);
+        await shop.WriteAsync(held.Term, "key", "value", TestCancellation);
+        Assert.Equal("value", (await shop.ReadAsync(Election, "k", TestCancellation))["key"]);
+        Assert.Empty(await bank.ListAsync(Election, TestCancellation));
 
-        var waiting = shop.AcquireAsync(Stand("c"), Ending).AsTask();
+        var waiting = shop.AcquireAsync(CreateCandidacy("c"), TestCancellation).AsTask();
         await Task.WhenAny(waiting, Task.Delay(TimeSpan.FromMilliseconds(200)));
-        await shop.ReleaseAsync(held.Term, Ending);
-        await waiting.WaitAsync(Bound);
+        await shop.ReleaseAsync(held.Term, TestCancellation);
+        await waiting.WaitAsync(WaitTimeout);
 
-        using var calls = new EtcdCalls(options, BootClock.Instance);
+        using var client = new EtcdClient(options, BootClock.Instance);
         var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
-        var found = await EtcdFacts.AskAsync(calls, (connection, head) => connection.Keys.RangeAsync(all, head));
+        var found = await EtcdHelpers.SendAsync(client, (connection, callOptions) => connection.Keys.RangeAsync(all, callOptions));
         Assert.NotEmpty(found.Kvs);
         Assert.All(found.Kvs, k => Assert.Matches("^(shop|bank):", k.Key.ToStringUtf8()));
     }

@@ -11,17 +11,17 @@ public sealed class ServerMetricsTests(EtcdServer server) : EtcdTests(server)
     {
         const int Renewals = 20;
         var (leader, follower) = (Store(), Store());
-        var grant = await Acquire(leader, Stand("node-1"));
-        var waiting = Campaign(follower, Stand("node-2"));
-        await UntilInLine(2);
+        var grant = await Acquire(leader, CreateCandidacy("node-1"));
+        var waiting = Campaign(follower, CreateCandidacy("node-2"));
+        await UntilQueueLength(2);
         await Until(async () => await CountAsync("started", "Watch") == 2, "both nodes watch");
         for (var i = 0; i < Renewals; i++)
-            Assert.Equal(RenewAnswer.Renewed, await leader.RenewAsync(grant.Term, LongLease, Ending));
+            Assert.Equal(RenewAnswer.Renewed, await leader.RenewAsync(grant.Term, LongLease, TestCancellation));
         await Until(async () => await CountAsync("handled", "LeaseKeepAlive") >= Renewals, "the streams have ended");
         Assert.Empty(await FailuresAsync());
 
-        await leader.ReleaseAsync(grant.Term, Ending);
-        await waiting.WaitAsync(Bound);
+        await leader.ReleaseAsync(grant.Term, TestCancellation);
+        await waiting.WaitAsync(WaitTimeout);
         await Until(async () => await CountAsync("handled", "Watch") == 2, "both watches have ended");
         // etcd never ends a watch with OK. Its alert rules leave out Canceled for that reason.
         var failure = Assert.Single(await FailuresAsync());
@@ -39,7 +39,7 @@ public sealed class ServerMetricsTests(EtcdServer server) : EtcdTests(server)
     private async Task<IEnumerable<string>> ReadAsync(string counter)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        var metrics = await http.GetStringAsync(new Uri($"{Server.ConnectionString}/metrics"), Ending);
+        var metrics = await http.GetStringAsync(new Uri($"{Server.ConnectionString}/metrics"), TestCancellation);
         return metrics.Split('\n').Where(line =>
             line.StartsWith($"grpc_server_{counter}_total{{", StringComparison.Ordinal) &&
             !line.EndsWith(" 0", StringComparison.Ordinal));

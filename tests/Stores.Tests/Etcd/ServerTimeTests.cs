@@ -11,9 +11,9 @@ public sealed class ServerTimeTests(EtcdServer server) : EtcdTests(server)
     public async Task The_fencing_token_is_based_on_the_server_time()
     {
         await using var store = new EtcdStore(EtcdOptions.Parse(Server.ConnectionString), new OffsetClock(TimeSpan.Zero, TimeSpan.FromHours(-5)));
-        var grant = await Acquire(store, Stand("node-1"));
-        var told = DateTimeOffset.FromUnixTimeMilliseconds(grant.Term.Token / 1000);
-        Assert.InRange(told, DateTimeOffset.UtcNow - Bound, DateTimeOffset.UtcNow.AddSeconds(1.01));
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
+        var reported = DateTimeOffset.FromUnixTimeMilliseconds(grant.Term.Token / 1000);
+        Assert.InRange(reported, DateTimeOffset.UtcNow - WaitTimeout, DateTimeOffset.UtcNow.AddSeconds(1.01));
     }
 
     [Theory]
@@ -25,8 +25,8 @@ public sealed class ServerTimeTests(EtcdServer server) : EtcdTests(server)
         var clock = new OffsetClock(TimeSpan.Zero, TimeSpan.FromHours(hours));
         var time = new ServerTime(clock);
         var real = DateTimeOffset.UtcNow;
-        time.Hear(new DateTimeOffset(real.Ticks - real.Ticks % TimeSpan.TicksPerSecond, TimeSpan.Zero));
-        var told = DateTimeOffset.FromUnixTimeMilliseconds(time.Microseconds / 1000);
-        Assert.InRange(told, real.AddSeconds(-1.01), DateTimeOffset.UtcNow.AddSeconds(1.01));
+        time.Record(new DateTimeOffset(real.Ticks - real.Ticks % TimeSpan.TicksPerSecond, TimeSpan.Zero));
+        var reported = DateTimeOffset.FromUnixTimeMilliseconds(time.Microseconds / 1000);
+        Assert.InRange(reported, real.AddSeconds(-1.01), DateTimeOffset.UtcNow.AddSeconds(1.01));
     }
 }

@@ -17,15 +17,15 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
             if (!Volatile.Read(ref stuck))
                 return null;
             if (method != "LeaseKeepAlive")
-                await Task.Delay(Timeout.Infinite, Ending);
+                await Task.Delay(Timeout.Infinite, TestCancellation);
             return new LeaseKeepAliveResponse { ID = 1, TTL = (long)LongLease.TotalSeconds };
         });
-        await using var sound = await GrpcProxy.StartAsync(Server.ConnectionString);
-        var store = Store($"{stale.Address},{sound.Address}");
-        var grant = await Acquire(store, Stand("node-1"));
+        await using var healthy = await GrpcProxy.StartAsync(Server.ConnectionString);
+        var store = Store($"{stale.Address},{healthy.Address}");
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
         Volatile.Write(ref stuck, true);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, Ending));
-        Assert.Equal(1, sound.Count("LeaseKeepAlive"));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, TestCancellation));
+        Assert.Equal(1, healthy.Count("LeaseKeepAlive"));
     }
 
     [Fact]
@@ -34,45 +34,45 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
         await using var learner = await GrpcProxy.StartAsync(
             Server.ConnectionString, (_, _) => throw new RpcException(new Status(StatusCode.FailedPrecondition, "the wording differs between versions")));
         var store = Store($"{learner.Address},{Server.ConnectionString}");
-        var grant = await Acquire(store, Stand("node-1"));
-        var asked = learner.Asked.Count;
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, Ending));
-        Assert.Equal(asked, learner.Asked.Count);
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
+        var requestCount = learner.Requests.Count;
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, TestCancellation));
+        Assert.Equal(requestCount, learner.Requests.Count);
     }
 
     [Fact]
     public async Task A_delayed_duplicate_of_a_retried_write_does_not_overwrite_a_later_write()
     {
         var hung = new TaskCompletionSource<TxnRequest>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var holds = false;
+        var isBlocking = false;
         await using var slow = await GrpcProxy.StartAsync(Server.ConnectionString, async (method, message) =>
         {
             // Block the write, not the read that precedes it.
-            if (Volatile.Read(ref holds) && method == "Txn" && TxnRequest.Parser.ParseFrom(message) is { Compare.Count: > 0 } write && hung.TrySetResult(write))
-                await Task.Delay(Timeout.Infinite, Ending);
+            if (Volatile.Read(ref isBlocking) && method == "Txn" && TxnRequest.Parser.ParseFrom(message) is { Compare.Count: > 0 } write && hung.TrySetResult(write))
+                await Task.Delay(Timeout.Infinite, TestCancellation);
             return null;
         });
         var store = Store($"{slow.Address},{Server.ConnectionString}");
-        var grant = await Acquire(store, Stand("node-1"));
-        Volatile.Write(ref holds, true);
-        await store.WriteAsync(grant.Term, "k", "first", Ending);
-        await store.WriteAsync(grant.Term, "k", "second", Ending);
-        var late = await hung.Task.WaitAsync(Bound);
-        await EtcdFacts.AskAsync(Admin, (connection, head) => connection.Keys.TxnAsync(late, head));
-        Assert.Equal("second", (await store.ReadAsync(Election, "k", Ending))["k"]);
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
+        Volatile.Write(ref isBlocking, true);
+        await store.WriteAsync(grant.Term, "k", "first", TestCancellation);
+        await store.WriteAsync(grant.Term, "k", "second", TestCancellation);
+        var late = await hung.Task.WaitAsync(WaitTimeout);
+        await EtcdHelpers.SendAsync(Admin, (connection, callOptions) => connection.Keys.TxnAsync(late, callOptions));
+        Assert.Equal("second", (await store.ReadAsync(Election, "k", TestCancellation))["k"]);
     }
 
     [Fact]
     public async Task Campaigning_again_stops_the_watch_of_the_previous_term()
     {
-        var doubts = 0;
+        var renewalRequests = 0;
         var store = Store();
-        var candidacy = Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts));
+        var candidacy = CreateCandidacy("node-1", renewNow: () => Interlocked.Increment(ref renewalRequests));
         var first = await Acquire(store, candidacy);
         // The first term is never released. Its key is deleted when the candidate campaigns again.
         var second = await Acquire(store, candidacy);
-        Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(first.Term, candidacy.LeaseDuration, Ending));
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(second.Term, candidacy.LeaseDuration, Ending));
-        Assert.Equal(0, Volatile.Read(ref doubts));
+        Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(first.Term, candidacy.LeaseDuration, TestCancellation));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(second.Term, candidacy.LeaseDuration, TestCancellation));
+        Assert.Equal(0, Volatile.Read(ref renewalRequests));
     }
 }

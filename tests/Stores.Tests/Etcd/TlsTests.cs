@@ -6,7 +6,7 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Stores.Tests.Etcd;
 
 /// <summary>Certificate chains, rotation, and the advice for each kind of TLS failure.</summary>
-public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
+public sealed class TlsTests(TlsEtcd etcd) : StoreTestBase, IClassFixture<TlsEtcd>
 {
     private TestAuthority Authority => etcd.Authority;
 
@@ -14,7 +14,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
     public async Task A_client_certificate_is_sent_with_its_intermediates()
     {
         Authority.Sign(Election, byIntermediate: true);
-        await Acquire(Store(Election), Stand("node-1"));
+        await Acquire(Store(Election), CreateCandidacy("node-1"));
     }
 
     [Fact]
@@ -22,7 +22,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
     {
         Authority.Sign(Election, byIntermediate: true);
         await using var server = await StartServerAsync(Election);
-        await Acquire(Store(client: null, port: server.Port), Stand("node-1"));
+        await Acquire(Store(client: null, port: server.Port), CreateCandidacy("node-1"));
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
         var store = Store(Election);
         await AssertFailsAsync(store, "check that the client certificate has not expired");
         Authority.Sign(Election, byIntermediate: true);
-        await AcquireOnceBack(store, () => Stand("node-1"));
+        await AcquireWhenAvailable(store, () => CreateCandidacy("node-1"));
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
         var store = Store("client", caFile: other.File);
         await AssertFailsAsync(store, "presented a TLS certificate that is not trusted", "set CaFile");
         File.Copy(Authority.File, other.File, overwrite: true);
-        await AcquireOnceBack(store, () => Stand("node-1"));
+        await AcquireWhenAvailable(store, () => CreateCandidacy("node-1"));
     }
 
     [Theory]
@@ -57,7 +57,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
         File.Copy(Authority.File, caFile);
         await using var proxy = new TcpProxy(etcd.Server.Port);
         var store = Store(Election, caFile, proxy.Port);
-        var grant = await Acquire(store, Stand("node-1"));
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
 
         if (state == "empty CA file")
             File.WriteAllText(caFile, "");
@@ -93,7 +93,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
 
     [Fact]
     public Task Plain_http_to_a_tls_server_is_reported() => AssertFailsAsync(
-        Keep(new EtcdStore(EtcdOptions.Parse($"http://127.0.0.1:{etcd.Server.Port}"))), "use https://");
+        DisposeAfterTest(new EtcdStore(EtcdOptions.Parse($"http://127.0.0.1:{etcd.Server.Port}"))), "use https://");
 
     [Fact]
     public async Task An_expired_server_certificate_is_reported()
@@ -110,7 +110,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
         return server;
     }
 
-    private EtcdStore Store(string? client, string? caFile = null, int? port = null, string host = "127.0.0.1") => Keep(
+    private EtcdStore Store(string? client, string? caFile = null, int? port = null, string host = "127.0.0.1") => DisposeAfterTest(
         new EtcdStore(new EtcdOptions
         {
             Endpoints = [new Uri($"https://{host}:{port ?? etcd.Server.Port}")],
@@ -121,7 +121,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreFacts, IClassFixture<TlsEtcd>
 
     private async Task AssertFailsAsync(EtcdStore store, params string[] expected)
     {
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1")));
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
         TestContext.Current.TestOutputHelper?.WriteLine(error.Message);
         Assert.All(expected, part => Assert.Contains(part, error.Message));
         Assert.DoesNotContain("start it", error.Message);

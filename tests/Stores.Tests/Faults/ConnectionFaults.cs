@@ -7,129 +7,129 @@ internal static class ConnectionFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("leader's connection reset", Fault.Servers, (_, lease) => Bounds.OneLease(lease), ResetAsync) { Weight = 3 },
-        new("leader cut off", Fault.Servers, (_, lease) => Bounds.OneLease(lease), LeaderCutAsync),
-        new("all followers cut off", Fault.Servers, (_, lease) => Bounds.OneLease(lease), FollowersCutAsync),
-        new("everyone cut off", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), EveryoneCutAsync),
-        new("leader's connection half-open, the server forgot it", Fault.Servers, (_, lease) => Bounds.OneLease(lease), NodeHalfOpenAsync),
-        new("leader's connection half-open, the leader forgot it", Fault.Servers, (_, lease) => Bounds.OneLease(lease), ServerHalfOpenAsync),
-        new("server slower than the renew period", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), SlowAsync),
-        new("reply of an acquire lost", Fault.Servers, (_, lease) => Bounds.OneLease(lease) + lease, AcquireReplyLostAsync) { EndsLeader = true },
+        new("leader's connection reset", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), ResetAsync) { Weight = 3 },
+        new("leader cut off", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), PartitionLeaderAsync),
+        new("all followers cut off", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), PartitionFollowersAsync),
+        new("everyone cut off", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), PartitionAllAsync),
+        new("leader's connection half-open, the server forgot it", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), NodeHalfOpenAsync),
+        new("leader's connection half-open, the leader forgot it", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), ServerHalfOpenAsync),
+        new("server slower than the renew period", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), SlowAsync),
+        new("reply of an acquire lost", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease) + lease, AcquireReplyLostAsync) { KillsLeader = true },
     ];
 
-    private static async Task ResetAsync(Strike strike)
+    private static async Task ResetAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
+        var at = await injection.WaitRandomPhaseAsync();
         // PostgreSQL notices the reset slightly before its client does, whereas Redis keeps the lease.
-        if (strike.Cluster.Ground is PostgresGround { EndsWithConnection: true })
-            strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
-        strike.Leader.Proxy.Cut();
-        await strike.SomebodyAsync(at + TimeSpan.FromMilliseconds(50));
+        if (injection.Cluster.Testbed is PostgresTestbed { FailsOverOnDisconnect: true })
+            injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
+        injection.Leader.Proxy.Cut();
+        await injection.ExpectAnyLeaderAsync(at + TimeSpan.FromMilliseconds(50));
     }
 
-    private static async Task LeaderCutAsync(Strike strike)
+    private static async Task PartitionLeaderAsync(FaultInjection injection)
     {
-        await strike.RandomPhaseAsync();
-        strike.Leader.Proxy.BlackHole();
+        await injection.WaitRandomPhaseAsync();
+        injection.Leader.Proxy.BlackHole();
         var at = RunClock.Now;
-        await strike.NextTermAsync(at);
-        await Strike.WaitUntilAsync(at + strike.Lease * 3);
-        strike.NobodyLongerThanTrust(at);
-        strike.Leader.Proxy.Heal();
+        await injection.ExpectNewTermAsync(at);
+        await FaultInjection.WaitUntilAsync(at + injection.LeaseDuration * 3);
+        injection.CheckStepDownWithinTrustWindow(at);
+        injection.Leader.Proxy.Heal();
     }
 
-    private static async Task FollowersCutAsync(Strike strike)
+    private static async Task PartitionFollowersAsync(FaultInjection injection)
     {
-        foreach (var follower in strike.Followers)
+        foreach (var follower in injection.Followers)
             follower.Proxy.BlackHole();
-        await Strike.WaitAsync(strike.Lease * 3);
-        await strike.SameTermAsync();
-        foreach (var follower in strike.Followers)
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 3);
+        await injection.ExpectSameTermAsync();
+        foreach (var follower in injection.Followers)
             follower.Proxy.Heal();
-        await strike.Cluster.SettledAsync();
-        await strike.SameTermAsync();
+        await injection.Cluster.WaitForLeaderAsync();
+        await injection.ExpectSameTermAsync();
     }
 
-    private static async Task EveryoneCutAsync(Strike strike)
+    private static async Task PartitionAllAsync(FaultInjection injection)
     {
-        await strike.RandomPhaseAsync();
-        foreach (var node in strike.Cluster.Nodes)
+        await injection.WaitRandomPhaseAsync();
+        foreach (var node in injection.Cluster.Nodes)
             node.Proxy.BlackHole();
         var at = RunClock.Now;
-        await Strike.WaitAsync(strike.Lease * 3);
-        strike.NobodyLongerThanTrust(at);
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 3);
+        injection.CheckStepDownWithinTrustWindow(at);
         var healed = RunClock.Now;
-        foreach (var node in strike.Cluster.Nodes)
+        foreach (var node in injection.Cluster.Nodes)
             node.Proxy.Heal();
-        await strike.NextTermAsync(healed);
+        await injection.ExpectNewTermAsync(healed);
     }
 
-    private static async Task NodeHalfOpenAsync(Strike strike)
+    private static async Task NodeHalfOpenAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
+        var at = await injection.WaitRandomPhaseAsync();
         // The server sees the leader's connection close, but the leader does not.
-        if (strike.Cluster.Ground.EndsWithConnection)
-            strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.Trust);
-        strike.Leader.Proxy.LeaveNodeHalfOpen();
-        await strike.SomebodyAsync(at + strike.Trust);
+        if (injection.Cluster.Testbed.FailsOverOnDisconnect)
+            injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.TrustWindow);
+        injection.Leader.Proxy.LeaveNodeHalfOpen();
+        await injection.ExpectAnyLeaderAsync(at + injection.TrustWindow);
     }
 
-    private static async Task ServerHalfOpenAsync(Strike strike)
+    private static async Task ServerHalfOpenAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
-        strike.Leader.Proxy.LeaveServerHalfOpen();
-        await strike.SomebodyAsync(at + TimeSpan.FromMilliseconds(50));
+        var at = await injection.WaitRandomPhaseAsync();
+        injection.Leader.Proxy.LeaveServerHalfOpen();
+        await injection.ExpectAnyLeaderAsync(at + TimeSpan.FromMilliseconds(50));
     }
 
-    private static async Task SlowAsync(Strike strike)
+    private static async Task SlowAsync(FaultInjection injection)
     {
-        var delay = strike.Lease / 4;
-        foreach (var node in strike.Cluster.Nodes)
+        var delay = injection.LeaseDuration / 4;
+        foreach (var node in injection.Cluster.Nodes)
             (node.Proxy.ToServer.Delay, node.Proxy.ToNode.Delay) = (delay, delay);
         var at = RunClock.Now;
-        await Strike.WaitAsync(strike.Lease * 4);
-        strike.NobodyLongerThanTrust(at);
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 4);
+        injection.CheckStepDownWithinTrustWindow(at);
         var healed = RunClock.Now;
-        foreach (var node in strike.Cluster.Nodes)
+        foreach (var node in injection.Cluster.Nodes)
             node.Proxy.Heal();
-        await strike.SomebodyAsync(healed);
+        await injection.ExpectAnyLeaderAsync(healed);
     }
 
     /// <summary>
     /// A follower that receives no responses is granted a dead leader's lease, and its connection breaks before it
     /// learns of the grant.
     /// </summary>
-    private static async Task AcquireReplyLostAsync(Strike strike)
+    private static async Task AcquireReplyLostAsync(FaultInjection injection)
     {
-        var deaf = strike.Followers[strike.Random.Next(strike.Followers.Count)];
-        foreach (var other in strike.Followers.Where(f => f != deaf))
+        var deaf = injection.Followers[injection.Random.Next(injection.Followers.Count)];
+        foreach (var other in injection.Followers.Where(f => f != deaf))
             other.Process.Kill();
-        if (strike.Cluster.Ground is RedisGround redis)
+        if (injection.Cluster.Testbed is RedisTestbed redis)
         {
             // Drop only the reply to the acquire, which the follower sends when the announced expiry is reached. The
             // resulting lease is orphaned, and only that candidate can reclaim it. The leader is frozen first because
             // the follower would release the lease of an exited leader immediately.
-            strike.Leader.Process.Freeze();
-            await redis.UntilSeatEndsSoonAsync(strike.Lease * 2);
-            deaf.Proxy.ToNode.Lose();
-            strike.Leader.Process.Kill();
+            injection.Leader.Process.Freeze();
+            await redis.WaitUntilLeaseNearlyExpiresAsync(injection.LeaseDuration * 2);
+            deaf.Proxy.ToNode.Drop();
+            injection.Leader.Process.Kill();
             // If the client loses another reply first, it may keep trying to reconnect and never send the acquire.
-            if (!await redis.GetsSeatAsync(deaf.NodeId, strike.Lease * 3))
+            if (!await redis.WaitUntilAcquiredAsync(deaf.NodeId, injection.LeaseDuration * 3))
             {
-                strike.Miss($"{deaf.Label} did not acquire the lease while its replies were dropped, so no acquire reply was lost");
+                injection.ReportNotTriggered($"{deaf.Label} did not acquire the lease while its replies were dropped, so no acquire reply was lost");
                 return;
             }
         }
         else
         {
             // The server grants the lock while the follower receives nothing, and later revokes it by itself.
-            deaf.Proxy.ToNode.Lose();
-            strike.Leader.Process.Kill();
-            await Strike.WaitAsync(Bounds.OneLease(strike.Lease) + strike.Lease / 2);
+            deaf.Proxy.ToNode.Drop();
+            injection.Leader.Process.Kill();
+            await FaultInjection.WaitAsync(RecoveryBounds.LeaseExpiry(injection.LeaseDuration) + injection.LeaseDuration / 2);
         }
 
         var healed = RunClock.Now;
         deaf.Proxy.Heal();
-        await strike.NextTermAsync(healed);
+        await injection.ExpectNewTermAsync(healed);
     }
 }

@@ -8,12 +8,12 @@ namespace AspireElection.Faults;
 /// </summary>
 public sealed class DeadLeaderTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_leaseDuration = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// The failover time on an idle machine. On a busy one the limit is still far below the lease duration.
     /// </summary>
-    private static readonly TimeSpan s_atOnce = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_immediateFailover = TimeSpan.FromSeconds(2);
 
     [Theory]
     [InlineData("redis")]
@@ -30,41 +30,41 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     [InlineData("postgres")]
     public async Task A_leader_that_shuts_down_hands_over_long_before_its_lease_expires(string store)
     {
-        await using var cluster = await Cluster.StartAsync(store, s_lease, nodes: 2);
-        var old = await cluster.SettledAsync();
+        await using var cluster = await Cluster.StartAsync(store, s_leaseDuration, nodes: 2);
+        var old = await cluster.WaitForLeaderAsync();
         old.Process.Terminate();
-        await old.Process.EndAsync();
-        Assert.NotSame(old, await cluster.SettledAsync(TimingBounds.Generous));
+        await old.Process.WaitForExitAsync();
+        Assert.NotSame(old, await cluster.WaitForLeaderAsync(TimingBounds.Generous));
         Assert.Empty(cluster.Recording.Violations());
     }
 
     [Fact, FullTier]
     public async Task A_frozen_leader_is_not_treated_as_an_exited_process()
     {
-        await using var cluster = await Cluster.StartAsync("file", s_lease);
-        var frozen = await cluster.SettledAsync();
+        await using var cluster = await Cluster.StartAsync("file", s_leaseDuration);
+        var frozen = await cluster.WaitForLeaderAsync();
         frozen.Process.Freeze();
-        await Assert.ThrowsAsync<TimeoutException>(() => cluster.SettledAsync(s_atOnce));
-        frozen.Process.Continue();
-        Assert.Same(frozen, await cluster.SettledAsync());
+        await Assert.ThrowsAsync<TimeoutException>(() => cluster.WaitForLeaderAsync(s_immediateFailover));
+        frozen.Process.Resume();
+        Assert.Same(frozen, await cluster.WaitForLeaderAsync());
     }
 
     private async Task KillTwoAsync(string store)
     {
         // A group of five peers keeps its majority after two are killed.
-        await using var cluster = await Cluster.StartAsync(store, s_lease, store == "quorum" ? 5 : 3);
-        var dead = await cluster.SettledAsync();
+        await using var cluster = await Cluster.StartAsync(store, s_leaseDuration, store == "quorum" ? 5 : 3);
+        var dead = await cluster.WaitForLeaderAsync();
         var killed = dead.Process.Kill();
-        await dead.Process.EndAsync();
-        var next = await cluster.SettledAsync();
+        await dead.Process.WaitForExitAsync();
+        var next = await cluster.WaitForLeaderAsync();
         var after = RunClock.Now - killed;
         output.WriteLine($"{store}: {after.TotalMilliseconds:0} ms");
-        TimingBounds.AssertAtMost(s_atOnce, after, "The failover");
+        TimingBounds.AssertAtMost(s_immediateFailover, after, "The failover");
         Assert.NotSame(dead, next);
 
         // Whatever killed one leader may kill the next, so the second failover waits for the lease to expire.
         next.Process.Kill();
-        await next.Process.EndAsync();
-        await Assert.ThrowsAsync<TimeoutException>(() => cluster.SettledAsync(s_atOnce));
+        await next.Process.WaitForExitAsync();
+        await Assert.ThrowsAsync<TimeoutException>(() => cluster.WaitForLeaderAsync(s_immediateFailover));
     }
 }

@@ -10,36 +10,36 @@ internal static class EtcdFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("etcd restarted empty", ["etcd"], (_, lease) => Bounds.ServerBack(lease), RestartedEmptyAsync) { Wipes = true },
-        new("leader's lease revoked", ["etcd"], (_, lease) => Bounds.OneLease(lease), RevokedAsync),
-        new("leader's key deleted", ["etcd"], (_, lease) => Bounds.OneLease(lease), DeletedAsync),
+        new("etcd restarted empty", ["etcd"], (_, lease) => RecoveryBounds.ServerRecovery(lease), RestartedEmptyAsync) { LosesData = true },
+        new("leader's lease revoked", ["etcd"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), RevokedAsync),
+        new("leader's key deleted", ["etcd"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), DeletedAsync),
     ];
 
-    private static async Task RestartedEmptyAsync(Strike strike)
+    private static async Task RestartedEmptyAsync(FaultInjection injection)
     {
-        await strike.Server.RestartAsync(keepData: false);
-        await strike.NextTermAsync(RunClock.Now);
+        await injection.Server.RestartAsync(keepData: false);
+        await injection.ExpectNewTermAsync(RunClock.Now);
     }
 
-    private static async Task RevokedAsync(Strike strike)
+    private static async Task RevokedAsync(FaultInjection injection)
     {
-        var ground = (EtcdGround)strike.Cluster.Ground;
-        await strike.RandomPhaseAsync();
-        var term = await ground.TermAsync();
+        var testbed = (EtcdTestbed)injection.Cluster.Testbed;
+        await injection.WaitRandomPhaseAsync();
+        var term = await testbed.TermAsync();
         var at = RunClock.Now;
         // The next candidate is notified at the same time as the leader.
-        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
-        await EtcdFacts.RevokeAsync(ground.Admin, term!.Lease);
-        await strike.NextTermAsync(at);
+        injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
+        await EtcdHelpers.RevokeAsync(testbed.Admin, term!.Lease);
+        await injection.ExpectNewTermAsync(at);
     }
 
-    private static async Task DeletedAsync(Strike strike)
+    private static async Task DeletedAsync(FaultInjection injection)
     {
-        var ground = (EtcdGround)strike.Cluster.Ground;
-        await strike.RandomPhaseAsync();
-        var term = await ground.TermAsync();
+        var testbed = (EtcdTestbed)injection.Cluster.Testbed;
+        await injection.WaitRandomPhaseAsync();
+        var term = await testbed.TermAsync();
         var at = RunClock.Now;
-        await EtcdFacts.DeleteAsync(ground.Admin, term!.Key);
-        await strike.NextTermAsync(at);
+        await EtcdHelpers.DeleteAsync(testbed.Admin, term!.Key);
+        await injection.ExpectNewTermAsync(at);
     }
 }

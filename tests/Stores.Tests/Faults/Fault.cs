@@ -7,31 +7,31 @@ namespace AspireElection.Faults;
 /// </param>
 /// <param name="Bound">
 /// Returns the maximum recovery time for a store and lease duration, measured from the start time passed to
-/// <see cref="Strike"/>.
+/// <see cref="FaultInjection"/>.
 /// </param>
 /// <param name="Run">
 /// Injects the fault and waits for the expected recovery. The caller restores the rest of the cluster.
 /// </param>
 internal sealed record Fault(
-    string Name, IReadOnlyList<string> Stores, Func<string, TimeSpan, TimeSpan> Bound, Func<Strike, Task> Run)
+    string Name, IReadOnlyList<string> Stores, Func<string, TimeSpan, TimeSpan> Bound, Func<FaultInjection, Task> Run)
 {
-    public static readonly string[] Servers = ["redis", "postgres", "etcd", "kubernetes"];
+    public static readonly string[] ServerStores = ["redis", "postgres", "etcd", "kubernetes"];
 
-    public static readonly string[] Everywhere = ["redis", "postgres", "file", "etcd", "kubernetes", "quorum"];
+    public static readonly string[] AllStores = ["redis", "postgres", "file", "etcd", "kubernetes", "quorum"];
 
-    public string Hardest => Stores[0];
+    public string MostAffectedStore => Stores[0];
 
     /// <summary>
     /// Returns the bound for a store. It is longer on etcd, which checks for expired leases only twice a second.
     /// </summary>
     public TimeSpan BoundOn(string store, TimeSpan lease) =>
-        Bound(store, lease) is var bound && store == "etcd" && bound >= lease ? bound + Bounds.EtcdLooks : bound;
+        Bound(store, lease) is var bound && store == "etcd" && bound >= lease ? bound + RecoveryBounds.EtcdExpiryDelay : bound;
 
     /// <summary>Whether the fault deliberately loses data, so that a run-once job may run again.</summary>
-    public bool Wipes { get; init; }
+    public bool LosesData { get; init; }
 
     /// <summary>Whether the fault ends the leader's process.</summary>
-    public bool EndsLeader { get; init; }
+    public bool KillsLeader { get; init; }
 
     /// <summary>
     /// The relative frequency in the soak test. Faults that change the leader quickly have a higher weight than slow

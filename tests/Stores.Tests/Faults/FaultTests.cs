@@ -10,9 +10,9 @@ namespace AspireElection.Faults;
 public abstract class FaultTests(string store, StoreCluster cluster) : IClassFixture<StoreCluster>
 {
     private protected static TheoryData<string> On(string store, params IEnumerable<Fault>[] kinds) =>
-        [.. kinds.SelectMany(faults => faults).Where(f => f.Hardest == store).Select(f => f.Name)];
+        [.. kinds.SelectMany(faults => faults).Where(f => f.MostAffectedStore == store).Select(f => f.Name)];
 
-    protected Task RunAsync(string fault) => cluster.StrikeAsync(store, fault, timed: false);
+    protected Task RunAsync(string fault) => cluster.InjectAsync(store, fault, timed: false);
 }
 
 public sealed class ProcessAndServerFaultsOnRedis(StoreCluster cluster) : FaultTests("redis", cluster)
@@ -34,7 +34,7 @@ public sealed class ConnectionFaultsOnRedis(StoreCluster cluster) : FaultTests("
 /// <remarks>
 /// Two leaders are allowed only if the server sees the leader's connection close and the leader does not.
 /// </remarks>
-public sealed class FaultsOnConnectedRedis(StoreCluster cluster) : FaultTests(Ground.Connected, cluster)
+public sealed class FaultsOnConnectedRedis(StoreCluster cluster) : FaultTests(Testbed.RedisWithFailoverOnDisconnect, cluster)
 {
     public static TheoryData<string> Faults => ["leader killed", "leader's connection reset", "leader's connection half-open, the server forgot it"];
 
@@ -44,9 +44,9 @@ public sealed class FaultsOnConnectedRedis(StoreCluster cluster) : FaultTests(Gr
 
 /// <remarks>Sentinel needs over ten seconds to reconfigure the old primary, too long for the second tier.</remarks>
 [FullTier]
-public sealed class FaultsOnSentinel(StoreCluster cluster) : FaultTests(Ground.Sentinel, cluster)
+public sealed class FaultsOnSentinel(StoreCluster cluster) : FaultTests(Testbed.Sentinel, cluster)
 {
-    public static TheoryData<string> Faults => On(Ground.Sentinel, RedisFaults.All);
+    public static TheoryData<string> Faults => On(Testbed.Sentinel, RedisFaults.All);
 
     [Theory, MemberData(nameof(Faults))]
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);

@@ -10,26 +10,26 @@ internal static class KubernetesFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("etcd behind the API server away for two leases", ["kubernetes"], (_, lease) => Bounds.ServerBack(lease), EtcdAwayAsync),
-        new("leader's Lease deleted", ["kubernetes"], (_, lease) => Bounds.OneLease(lease), DeletedAsync),
+        new("etcd behind the API server away for two leases", ["kubernetes"], (_, lease) => RecoveryBounds.ServerRecovery(lease), EtcdUnavailableAsync),
+        new("leader's Lease deleted", ["kubernetes"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), DeletedAsync),
     ];
 
-    private static async Task EtcdAwayAsync(Strike strike)
+    private static async Task EtcdUnavailableAsync(FaultInjection injection)
     {
-        var etcd = ((KubernetesGround)strike.Cluster.Ground).Etcd;
+        var etcd = ((KubernetesTestbed)injection.Cluster.Testbed).Etcd;
         await etcd.StopAsync();
         var stopped = RunClock.Now;
-        await Strike.WaitAsync(strike.Lease * 2);
-        strike.NobodyLongerThanTrust(stopped);
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 2);
+        injection.CheckStepDownWithinTrustWindow(stopped);
         await etcd.StartAsync();
-        await strike.SomebodyAsync(RunClock.Now);
+        await injection.ExpectAnyLeaderAsync(RunClock.Now);
     }
 
-    private static async Task DeletedAsync(Strike strike)
+    private static async Task DeletedAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
-        using var client = ((KubernetesGround)strike.Cluster.Ground).Client();
-        await client.CoordinationV1.DeleteNamespacedLeaseAsync(Ground.Election, "default");
-        await strike.NextTermAsync(at);
+        var at = await injection.WaitRandomPhaseAsync();
+        using var client = ((KubernetesTestbed)injection.Cluster.Testbed).Client();
+        await client.CoordinationV1.DeleteNamespacedLeaseAsync(Testbed.Election, "default");
+        await injection.ExpectNewTermAsync(at);
     }
 }

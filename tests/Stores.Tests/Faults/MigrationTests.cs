@@ -13,9 +13,9 @@ public sealed class MigrationTests
     private const string First = "CREATE TABLE effects (file text NOT NULL); INSERT INTO effects VALUES ('first')";
     private const string Second = "INSERT INTO effects VALUES ('second')";
     private const string Third = "INSERT INTO effects VALUES ('third')";
-    private const string Waits = "LOCK TABLE gate";
+    private const string WaitAtGate = "LOCK TABLE gate";
 
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact]
@@ -35,31 +35,31 @@ public sealed class MigrationTests
         using var folder = new LockFolder();
         // Block before or in the middle of the second migration, or in the third after the second has committed.
         await WriteAsync(folder, "0001_first.sql", First);
-        await WriteAsync(folder, "0002_second.sql", moment switch { "before" => $"{Waits}; {Second}", "middle" => $"{Second}; {Waits}", _ => Second });
-        await WriteAsync(folder, "0003_third.sql", moment == "after" ? $"{Waits}; {Third}" : Third);
-        await using var cluster = await Cluster.StartAsync("postgres", Lease, 3, sameId: false, $"{Variables.Migrations}={folder.Path}");
-        var ground = (PostgresGround)cluster.Ground;
-        await UntilAsync(async () => await ground.AskAsync<long>("SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass") > 0, "a migration is blocked at the gate");
+        await WriteAsync(folder, "0002_second.sql", moment switch { "before" => $"{WaitAtGate}; {Second}", "middle" => $"{Second}; {WaitAtGate}", _ => Second });
+        await WriteAsync(folder, "0003_third.sql", moment == "after" ? $"{WaitAtGate}; {Third}" : Third);
+        await using var cluster = await Cluster.StartAsync("postgres", LeaseDuration, 3, sameId: false, $"{Variables.Migrations}={folder.Path}");
+        var testbed = (PostgresTestbed)cluster.Testbed;
+        await UntilAsync(async () => await testbed.QueryAsync<long>("SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass") > 0, "a migration is blocked at the gate");
 
-        var leader = await cluster.SettledAsync();
+        var leader = await cluster.WaitForLeaderAsync();
         if (fault == "leader killed")
         {
             leader.Process.Kill();
-            await ground.OpenGateAsync();
+            await testbed.OpenGateAsync();
         }
         else
         {
             if (fault == "database killed")
-                ground.Server.Kill();
-            await ground.Server.RestartAsync(keepData: true);
+                testbed.Server.Kill();
+            await testbed.Server.RestartAsync(keepData: true);
         }
 
         await cluster.RestoreAsync();
-        await UntilAsync(async () => await StateAsync(await cluster.SettledAsync()) == "done", "the migrations are done");
-        Assert.Equal("first second third", await ground.AskAsync<string>("SELECT string_agg(file, ' ' ORDER BY file) FROM effects"));
-        Assert.Equal(3L, await ground.AskAsync<long>("SELECT count(*) FROM applied_migrations"));
+        await UntilAsync(async () => await StateAsync(await cluster.WaitForLeaderAsync()) == "done", "the migrations are done");
+        Assert.Equal("first second third", await testbed.QueryAsync<string>("SELECT string_agg(file, ' ' ORDER BY file) FROM effects"));
+        Assert.Equal(3L, await testbed.QueryAsync<long>("SELECT count(*) FROM applied_migrations"));
         await cluster.CheckJobsAsync();
-        Assert.True(cluster.Recording.Complaints() is [], string.Join('\n', cluster.Recording.Complaints()));
+        Assert.True(cluster.Recording.Problems() is [], string.Join('\n', cluster.Recording.Problems()));
     }
 
     private static Task WriteAsync(LockFolder folder, string file, string sql) => File.WriteAllTextAsync(Path.Combine(folder.Path, file), sql);
@@ -70,12 +70,12 @@ public sealed class MigrationTests
         return jobs.RootElement.EnumerateArray().Single(j => j.GetProperty("job").GetString() == "migrations").GetProperty("state").GetString();
     }
 
-    private static Task UntilAsync(Func<Task<bool>> holds, string what) => Wait.UntilAsync(
+    private static Task UntilAsync(Func<Task<bool>> condition, string description) => Wait.UntilAsync(
         async () =>
         {
             try
             {
-                return await holds();
+                return await condition();
             }
             catch (Exception exception) when (exception is Npgsql.NpgsqlException or HttpRequestException)
             {
@@ -83,5 +83,5 @@ public sealed class MigrationTests
                 return false;
             }
         },
-        what, within: Limit);
+        description, within: Limit);
 }

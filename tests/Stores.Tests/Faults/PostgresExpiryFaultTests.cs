@@ -6,7 +6,7 @@ namespace AspireElection.Faults;
 /// With <see cref="ElectionOptions.FailoverOnDisconnect"/> set to false, no connection fault may cause two leaders.
 /// </summary>
 public sealed class FaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluster cluster)
-    : FaultTests(PostgresGround.WithoutFailoverOnDisconnect, cluster)
+    : FaultTests(PostgresTestbed.WithoutFailoverOnDisconnect, cluster)
 {
     [Theory]
     [InlineData("leader's connection half-open, the server forgot it")]
@@ -14,7 +14,7 @@ public sealed class FaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluster clu
     public Task There_are_never_two_leaders(string fault) => RunAsync(fault);
 }
 
-[Collection(FaultTestsAlone.Name), FullTier]
+[Collection(ExclusiveMachineCollection.Name), FullTier]
 public sealed class TimedFaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluster cluster) : IClassFixture<StoreCluster>
 {
     public static TheoryData<string> Faults =>
@@ -27,5 +27,5 @@ public sealed class TimedFaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluste
 
     [Theory, MemberData(nameof(Faults))]
     public Task There_are_never_two_leaders_and_recovery_takes_one_lease_duration_longer(string fault) =>
-        cluster.StrikeAsync(PostgresGround.WithoutFailoverOnDisconnect, fault, timed: true);
+        cluster.InjectAsync(PostgresTestbed.WithoutFailoverOnDisconnect, fault, timed: true);
 }

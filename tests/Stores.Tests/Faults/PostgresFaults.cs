@@ -7,97 +7,97 @@ namespace AspireElection.Faults;
 /// <summary>Faults specific to PostgreSQL.</summary>
 internal static class PostgresFaults
 {
-    private static readonly string OfSeat =
-        $"locktype = 'advisory' AND (classid::bigint << 32 | objid::bigint) = {SeatKey.OfOlder(Ground.Election)}";
+    private static readonly string LeaseLockFilter =
+        $"locktype = 'advisory' AND (classid::bigint << 32 | objid::bigint) = {AdvisoryLockKeys.LegacyKeyFor(Testbed.Election)}";
 
     public const string CutOffAndTerminated = "leader cut off, and its session ended by an administrator";
 
     public static IEnumerable<Fault> All =>
     [
-        new("leader's session ended by an administrator", ["postgres"], (_, _) => Bounds.AtOnce, TerminatedAsync) { Weight = 3 },
-        new(CutOffAndTerminated, ["postgres"], (_, _) => Bounds.AtOnce, CutOffAndTerminatedAsync),
-        new("connection limit reached", ["postgres"], (_, lease) => Bounds.ServerBack(lease), ConnectionLimitAsync),
-        new("waiters frozen ahead of a live one", ["postgres"], (_, _) => Bounds.DeadWaiters, WaitersFrozenAsync) { EndsLeader = true },
-        new("waiters dead ahead of a live one", ["postgres"], (_, _) => Bounds.DeadWaiters, WaitersDeadAsync) { EndsLeader = true },
-        new("heartbeats blocked by a row lock of somebody else", ["postgres"], (_, lease) => Bounds.OneLease(lease), RowLockAsync),
+        new("leader's session ended by an administrator", ["postgres"], (_, _) => RecoveryBounds.Immediate, TerminatedAsync) { Weight = 3 },
+        new(CutOffAndTerminated, ["postgres"], (_, _) => RecoveryBounds.Immediate, CutOffAndTerminatedAsync),
+        new("connection limit reached", ["postgres"], (_, lease) => RecoveryBounds.ServerRecovery(lease), ConnectionLimitAsync),
+        new("waiters frozen ahead of a live one", ["postgres"], (_, _) => RecoveryBounds.DeadWaiters, WaitersFrozenAsync) { KillsLeader = true },
+        new("waiters dead ahead of a live one", ["postgres"], (_, _) => RecoveryBounds.DeadWaiters, WaitersDeadAsync) { KillsLeader = true },
+        new("heartbeats blocked by a row lock of somebody else", ["postgres"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), RowLockAsync),
     ];
 
-    private static async Task TerminatedAsync(Strike strike)
+    private static async Task TerminatedAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
-        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
-        await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {OfSeat}");
-        var heardBy = (await strike.NextTermAsync(at)).Start + Bounds.SessionEnded;
+        var at = await injection.WaitRandomPhaseAsync();
+        injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
+        await TestbedOf(injection).QueryAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
+        var notifiedBy = (await injection.ExpectNewTermAsync(at)).Start + RecoveryBounds.SessionEndOverlap;
         // As with every other bound, measured scheduling delay does not count against the old leader.
-        await Strike.WaitUntilAsync(heardBy);
-        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap + Lateness.Excused(at, heardBy));
+        await FaultInjection.WaitUntilAsync(notifiedBy);
+        injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap + SchedulingDelay.Allowance(at, notifiedBy));
     }
 
-    private static async Task CutOffAndTerminatedAsync(Strike strike)
+    private static async Task CutOffAndTerminatedAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
-        if (strike.Cluster.Ground.EndsWithConnection)
-            strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.Trust);
-        strike.Leader.Proxy.BlackHole();
-        await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {OfSeat}");
-        await strike.NextTermAsync(at);
-        await Strike.WaitUntilAsync(at + strike.Lease);
-        strike.Leader.Proxy.Heal();
+        var at = await injection.WaitRandomPhaseAsync();
+        if (injection.Cluster.Testbed.FailsOverOnDisconnect)
+            injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.TrustWindow);
+        injection.Leader.Proxy.BlackHole();
+        await TestbedOf(injection).QueryAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
+        await injection.ExpectNewTermAsync(at);
+        await FaultInjection.WaitUntilAsync(at + injection.LeaseDuration);
+        injection.Leader.Proxy.Heal();
     }
 
-    private static async Task ConnectionLimitAsync(Strike strike)
+    private static async Task ConnectionLimitAsync(FaultInjection injection)
     {
         var at = RunClock.Now;
-        strike.Cluster.Recording.AllowOverlap(at, at + strike.Lease, strike.SessionEndOverlap);
-        await On(strike).AskAsync<object>($"ALTER ROLE {PostgresGround.Role} CONNECTION LIMIT 0; SELECT 1");
-        await On(strike).AskAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '{PostgresGround.Role}'");
+        injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
+        await TestbedOf(injection).QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT 0; SELECT 1");
+        await TestbedOf(injection).QueryAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '{PostgresTestbed.Role}'");
         var refused = RunClock.Now;
-        await Strike.WaitAsync(strike.Lease * 2);
-        strike.NobodyLongerThanTrust(refused);
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 2);
+        injection.CheckStepDownWithinTrustWindow(refused);
         var lifted = RunClock.Now;
-        await On(strike).AskAsync<object>($"ALTER ROLE {PostgresGround.Role} CONNECTION LIMIT -1; SELECT 1");
-        await strike.NextTermAsync(lifted);
+        await TestbedOf(injection).QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT -1; SELECT 1");
+        await injection.ExpectNewTermAsync(lifted);
     }
 
-    private static async Task WaitersFrozenAsync(Strike strike)
+    private static async Task WaitersFrozenAsync(FaultInjection injection)
     {
-        foreach (var ahead in await AllButLastAsync(strike))
+        foreach (var ahead in await AllButLastAsync(injection))
             ahead.Process.Freeze();
-        await strike.NextTermAsync(strike.Leader.Process.Kill());
+        await injection.ExpectNewTermAsync(injection.Leader.Process.Kill());
     }
 
     /// <summary>Kills the waiters without the server noticing, by black-holing their connections first.</summary>
-    private static async Task WaitersDeadAsync(Strike strike)
+    private static async Task WaitersDeadAsync(FaultInjection injection)
     {
-        foreach (var ahead in await AllButLastAsync(strike))
+        foreach (var ahead in await AllButLastAsync(injection))
         {
             ahead.Proxy.BlackHole();
             ahead.Process.Kill();
         }
 
-        await strike.NextTermAsync(strike.Leader.Process.Kill());
+        await injection.ExpectNewTermAsync(injection.Leader.Process.Kill());
     }
 
-    private static async Task RowLockAsync(Strike strike)
+    private static async Task RowLockAsync(FaultInjection injection)
     {
-        await using var connection = await On(strike).Admin.OpenConnectionAsync();
+        await using var connection = await TestbedOf(injection).Admin.OpenConnectionAsync();
         await using var transaction = await connection.BeginTransactionAsync();
         await using var rows = new NpgsqlCommand("SELECT * FROM node_records FOR UPDATE", connection, transaction);
         await rows.ExecuteNonQueryAsync();
-        await Strike.WaitAsync(strike.Lease * 4);
-        await strike.SameTermAsync();
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 4);
+        await injection.ExpectSameTermAsync();
         await transaction.RollbackAsync();
-        await strike.SameTermAsync();
+        await injection.ExpectSameTermAsync();
     }
 
     /// <summary>Returns the waiting candidates, except for the lowest-ranked one.</summary>
-    private static async Task<IReadOnlyList<Node>> AllButLastAsync(Strike strike)
+    private static async Task<IReadOnlyList<Node>> AllButLastAsync(FaultInjection injection)
     {
         await Wait.UntilAsync(
-            async () => await On(strike).AskAsync<long>("SELECT count(*) FROM election_waiters") >= strike.Followers.Count, "all followers are waiting", strike.Cluster.Text, strike.Lease * 10);
+            async () => await TestbedOf(injection).QueryAsync<long>("SELECT count(*) FROM election_waiters") >= injection.Followers.Count, "all followers are waiting", injection.Cluster.Describe, injection.LeaseDuration * 10);
 
-        return [.. strike.Followers.OrderBy(f => f.NodeId, StringComparer.Ordinal).SkipLast(1)];
+        return [.. injection.Followers.OrderBy(f => f.NodeId, StringComparer.Ordinal).SkipLast(1)];
     }
 
-    private static PostgresGround On(Strike strike) => (PostgresGround)strike.Cluster.Ground;
+    private static PostgresTestbed TestbedOf(FaultInjection injection) => (PostgresTestbed)injection.Cluster.Testbed;
 }

@@ -5,64 +5,64 @@ namespace AspireElection.Faults;
 /// <summary>Faults specific to the quorum store, in which the peers elect a leader among themselves.</summary>
 internal static class QuorumFaults
 {
-    private static readonly TimeSpan Told = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan NotificationDelay = TimeSpan.FromMilliseconds(50);
 
     public static IEnumerable<Fault> All =>
     [
-        new("leader cut off from its peers", ["quorum"], (_, lease) => Bounds.OneLease(lease), LeaderCutAsync),
-        new("follower cut off from its peers", ["quorum"], (_, lease) => Bounds.OneLease(lease), FollowerCutAsync),
-        new("leader pauses its renewals", ["quorum"], (_, lease) => Bounds.OneLease(lease), PausedAsync),
-        new("majority killed and started again", ["quorum"], (_, lease) => Bounds.ServerBack(lease), MajorityKilledAsync),
-        new("all peers killed and started again", ["quorum"], (_, lease) => Bounds.ServerBack(lease), AllKilledAsync) { EndsLeader = true },
+        new("leader cut off from its peers", ["quorum"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), PartitionLeaderAsync),
+        new("follower cut off from its peers", ["quorum"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), PartitionFollowerAsync),
+        new("leader pauses its renewals", ["quorum"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), PausedAsync),
+        new("majority killed and started again", ["quorum"], (_, lease) => RecoveryBounds.ServerRecovery(lease), MajorityKilledAsync),
+        new("all peers killed and started again", ["quorum"], (_, lease) => RecoveryBounds.ServerRecovery(lease), AllKilledAsync) { KillsLeader = true },
     ];
 
-    private static async Task LeaderCutAsync(Strike strike)
+    private static async Task PartitionLeaderAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
-        await Drill(strike.Leader, "cut", strike.Lease * 3);
-        await strike.NextTermAsync(at);
-        await Strike.WaitUntilAsync(at + strike.Lease * 3);
+        var at = await injection.WaitRandomPhaseAsync();
+        await Drill(injection.Leader, "cut", injection.LeaseDuration * 3);
+        await injection.ExpectNewTermAsync(at);
+        await FaultInjection.WaitUntilAsync(at + injection.LeaseDuration * 3);
     }
 
-    private static async Task FollowerCutAsync(Strike strike)
+    private static async Task PartitionFollowerAsync(FaultInjection injection)
     {
-        await Drill(strike.Followers[0], "cut", strike.Lease * 3);
-        await Strike.WaitAsync(strike.Lease * 3);
-        await strike.SameTermAsync();
+        await Drill(injection.Followers[0], "cut", injection.LeaseDuration * 3);
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 3);
+        await injection.ExpectSameTermAsync();
     }
 
-    private static async Task PausedAsync(Strike strike)
+    private static async Task PausedAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
-        await Drill(strike.Leader, "pause", strike.Lease * 3);
-        await strike.NextTermAsync(at);
+        var at = await injection.WaitRandomPhaseAsync();
+        await Drill(injection.Leader, "pause", injection.LeaseDuration * 3);
+        await injection.ExpectNewTermAsync(at);
     }
 
-    private static async Task MajorityKilledAsync(Strike strike)
+    private static async Task MajorityKilledAsync(FaultInjection injection)
     {
-        foreach (var follower in strike.Followers)
+        foreach (var follower in injection.Followers)
             follower.Process.Kill();
         var at = RunClock.Now;
-        await Strike.WaitAsync(strike.Lease * 3);
-        strike.NobodyLongerThanTrust(at + Told);
-        foreach (var follower in strike.Followers)
-            await follower.Process.EndAsync();
-        await Task.WhenAll(strike.Followers.Select(f => f.StartAsync()));
-        await strike.NextTermAsync(RunClock.Now);
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 3);
+        injection.CheckStepDownWithinTrustWindow(at + NotificationDelay);
+        foreach (var follower in injection.Followers)
+            await follower.Process.WaitForExitAsync();
+        await Task.WhenAll(injection.Followers.Select(f => f.StartAsync()));
+        await injection.ExpectNewTermAsync(RunClock.Now);
     }
 
     /// <summary>Terms keep increasing after a full restart because the peers persist their state.</summary>
-    private static async Task AllKilledAsync(Strike strike)
+    private static async Task AllKilledAsync(FaultInjection injection)
     {
-        await strike.RandomPhaseAsync();
-        foreach (var node in strike.Cluster.Nodes)
+        await injection.WaitRandomPhaseAsync();
+        foreach (var node in injection.Cluster.Nodes)
             node.Process.Kill();
-        foreach (var node in strike.Cluster.Nodes)
-            await node.Process.EndAsync();
-        await Task.WhenAll(strike.Cluster.Nodes.Select(n => n.StartAsync()));
-        await strike.NextTermAsync(RunClock.Now);
+        foreach (var node in injection.Cluster.Nodes)
+            await node.Process.WaitForExitAsync();
+        await Task.WhenAll(injection.Cluster.Nodes.Select(n => n.StartAsync()));
+        await injection.ExpectNewTermAsync(RunClock.Now);
     }
 
     private static Task<int> Drill(Node node, string drill, TimeSpan time) =>
-        node.Process.PostAsync($"/election/{Ground.Election}/{drill}?for={time.TotalMilliseconds}ms");
+        node.Process.PostAsync($"/election/{Testbed.Election}/{drill}?for={time.TotalMilliseconds}ms");
 }

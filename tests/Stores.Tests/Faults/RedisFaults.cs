@@ -8,53 +8,53 @@ internal static class RedisFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("Redis wiped", ["redis"], (_, lease) => Bounds.OneLease(lease), WipedAsync) { Wipes = true },
-        new("Redis restarted empty", ["redis"], (_, lease) => Bounds.ServerBack(lease), RestartedEmptyAsync) { Wipes = true },
-        new("Redis made a replica and a primary again", ["redis"], (_, lease) => Bounds.ServerBack(lease), ReplicaAsync),
-        new("planned Sentinel failover", [Ground.Sentinel], (_, lease) => Bounds.ServerBack(lease), FailoverAsync),
+        new("Redis wiped", ["redis"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), WipedAsync) { LosesData = true },
+        new("Redis restarted empty", ["redis"], (_, lease) => RecoveryBounds.ServerRecovery(lease), RestartedEmptyAsync) { LosesData = true },
+        new("Redis made a replica and a primary again", ["redis"], (_, lease) => RecoveryBounds.ServerRecovery(lease), ReplicaAsync),
+        new("planned Sentinel failover", [Testbed.Sentinel], (_, lease) => RecoveryBounds.ServerRecovery(lease), FailoverAsync),
     ];
 
     /// <summary>One node starts while both servers accept writes, so its client uses the new primary.</summary>
-    private static async Task FailoverAsync(Strike strike)
+    private static async Task FailoverAsync(FaultInjection injection)
     {
-        var redis = ((SentinelGround)strike.Cluster.Ground).Deployment;
-        var restarted = strike.Followers[0];
+        var redis = ((SentinelTestbed)injection.Cluster.Testbed).Deployment;
+        var restarted = injection.Followers[0];
         restarted.Process.Kill();
-        await restarted.Process.EndAsync();
-        await strike.RandomPhaseAsync();
+        await restarted.Process.WaitForExitAsync();
+        await injection.WaitRandomPhaseAsync();
         await redis.FailOverAsync();
         var promoted = RunClock.Now;
         await restarted.StartAsync();
-        await strike.SomebodyAsync(promoted);
+        await injection.ExpectAnyLeaderAsync(promoted);
         // The recorder checks for two leaders until Sentinel has made the old primary a replica.
         await redis.UntilReplicatingAsync();
     }
 
-    private static async Task WipedAsync(Strike strike)
+    private static async Task WipedAsync(FaultInjection injection)
     {
-        var at = await strike.RandomPhaseAsync();
-        await ((RedisGround)strike.Cluster.Ground).Admin.ExecuteAsync("FLUSHALL");
-        await strike.NextTermAsync(at);
+        var at = await injection.WaitRandomPhaseAsync();
+        await ((RedisTestbed)injection.Cluster.Testbed).Admin.ExecuteAsync("FLUSHALL");
+        await injection.ExpectNewTermAsync(at);
     }
 
-    private static async Task RestartedEmptyAsync(Strike strike)
+    private static async Task RestartedEmptyAsync(FaultInjection injection)
     {
-        await strike.Server.RestartAsync(keepData: false);
-        await strike.NextTermAsync(RunClock.Now);
+        await injection.Server.RestartAsync(keepData: false);
+        await injection.ExpectNewTermAsync(RunClock.Now);
     }
 
     /// <summary>A replica of an unreachable primary keeps its data and rejects writes.</summary>
-    private static async Task ReplicaAsync(Strike strike)
+    private static async Task ReplicaAsync(FaultInjection injection)
     {
-        var admin = ((RedisGround)strike.Cluster.Ground).Admin;
-        await strike.RandomPhaseAsync();
+        var admin = ((RedisTestbed)injection.Cluster.Testbed).Admin;
+        await injection.WaitRandomPhaseAsync();
         using var primary = new RefusingPort();
         await admin.ExecuteAsync("REPLICAOF", "127.0.0.1", primary.Port);
         var at = RunClock.Now;
-        await Strike.WaitAsync(strike.Lease * 2);
-        strike.NobodyLongerThanTrust(at);
-        var back = RunClock.Now;
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 2);
+        injection.CheckStepDownWithinTrustWindow(at);
+        var promotedAt = RunClock.Now;
         await admin.ExecuteAsync("REPLICAOF", "NO", "ONE");
-        await strike.NextTermAsync(back);
+        await injection.ExpectNewTermAsync(promotedAt);
     }
 }

@@ -7,60 +7,60 @@ internal static class ServerFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("server restarted", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), RestartedAsync),
-        new("server killed and started again", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), KilledAsync),
-        new("server away for two leases", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), AwayAsync),
-        new("server frozen for less than the trust window", ["postgres", "redis", "etcd", "kubernetes"], (_, lease) => Bounds.OneLease(lease), FrozenShortlyAsync),
-        new("server frozen for three leases", Fault.Servers, (_, lease) => Bounds.ServerBack(lease), FrozenAsync),
+        new("server restarted", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), RestartedAsync),
+        new("server killed and started again", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), KilledAsync),
+        new("server away for two leases", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), UnavailableAsync),
+        new("server frozen for less than the trust window", ["postgres", "redis", "etcd", "kubernetes"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), FrozenBrieflyAsync),
+        new("server frozen for three leases", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), FrozenAsync),
     ];
 
-    private static async Task RestartedAsync(Strike strike)
+    private static async Task RestartedAsync(FaultInjection injection)
     {
-        await strike.Server.RestartAsync(keepData: true);
-        await strike.SomebodyAsync(RunClock.Now);
+        await injection.Server.RestartAsync(keepData: true);
+        await injection.ExpectAnyLeaderAsync(RunClock.Now);
     }
 
-    private static async Task KilledAsync(Strike strike)
+    private static async Task KilledAsync(FaultInjection injection)
     {
-        strike.Server.Kill();
-        await strike.Server.RestartAsync(keepData: true);
-        await strike.SomebodyAsync(RunClock.Now);
+        injection.Server.Kill();
+        await injection.Server.RestartAsync(keepData: true);
+        await injection.ExpectAnyLeaderAsync(RunClock.Now);
     }
 
-    private static async Task AwayAsync(Strike strike)
+    private static async Task UnavailableAsync(FaultInjection injection)
     {
-        await strike.Server.StopAsync();
+        await injection.Server.StopAsync();
         // Measure from here, because the server may have responded to a request while it was stopping.
         var stopped = RunClock.Now;
-        await Strike.WaitAsync(strike.Lease * 2);
-        strike.NobodyLongerThanTrust(stopped);
-        await strike.Server.StartAsync();
-        await strike.NextTermAsync(RunClock.Now);
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 2);
+        injection.CheckStepDownWithinTrustWindow(stopped);
+        await injection.Server.StartAsync();
+        await injection.ExpectNewTermAsync(RunClock.Now);
     }
 
     /// <summary>
     /// Freezes the server for less than lease duration − margin − renew period, with some slack for signal delivery.
     /// </summary>
-    private static async Task FrozenShortlyAsync(Strike strike)
+    private static async Task FrozenBrieflyAsync(FaultInjection injection)
     {
-        await strike.RandomPhaseAsync();
-        strike.Server.Freeze();
-        await Strike.WaitAsync(strike.Trust - strike.Lease / 3 - strike.Lease / 10);
-        strike.Server.Continue();
-        await strike.SameTermAsync();
-        await Strike.WaitAsync(strike.Lease);
-        await strike.SameTermAsync();
+        await injection.WaitRandomPhaseAsync();
+        injection.Server.Freeze();
+        await FaultInjection.WaitAsync(injection.TrustWindow - injection.LeaseDuration / 3 - injection.LeaseDuration / 10);
+        injection.Server.Continue();
+        await injection.ExpectSameTermAsync();
+        await FaultInjection.WaitAsync(injection.LeaseDuration);
+        await injection.ExpectSameTermAsync();
     }
 
-    private static async Task FrozenAsync(Strike strike)
+    private static async Task FrozenAsync(FaultInjection injection)
     {
-        await strike.RandomPhaseAsync();
-        strike.Server.Freeze();
+        await injection.WaitRandomPhaseAsync();
+        injection.Server.Freeze();
         var at = RunClock.Now;
-        await Strike.WaitAsync(strike.Lease * 3);
-        strike.NobodyLongerThanTrust(at);
+        await FaultInjection.WaitAsync(injection.LeaseDuration * 3);
+        injection.CheckStepDownWithinTrustWindow(at);
         var continued = RunClock.Now;
-        strike.Server.Continue();
-        await strike.NextTermAsync(continued);
+        injection.Server.Continue();
+        await injection.ExpectNewTermAsync(continued);
     }
 }

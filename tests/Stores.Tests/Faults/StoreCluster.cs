@@ -26,20 +26,20 @@ public sealed class StoreCluster : IAsyncDisposable
     }
 
     /// <summary>Injects a fault, restores the cluster and checks everything that was recorded.</summary>
-    internal async Task StrikeAsync(string store, string faultName, bool timed)
+    internal async Task InjectAsync(string store, string faultName, bool timed)
     {
         var fault = FaultTable.Find(faultName);
         try
         {
             var cluster = await ClusterOnAsync(store, timed ? TimedLease : s_untimedLease);
-            cluster.Weigh();
-            var strike = await Strike.BeginAsync(cluster, fault, new Random(1), timed: timed);
-            strike = await strike.RunToRestAsync();
-            await cluster.CheckJobsAsync(fault.Wipes);
+            cluster.RecordBaselineSizes();
+            var injection = await FaultInjection.CreateAsync(cluster, fault, new Random(1), timed: timed);
+            injection = await injection.RunAndRestoreAsync();
+            await cluster.CheckJobsAsync(fault.LosesData);
             cluster.CheckGrowth();
-            TestContext.Current.TestOutputHelper?.WriteLine($"{store}: {faultName}: {strike}");
-            Assert.True(cluster.Recording.Complaints() is [], string.Join('\n', [.. cluster.Recording.Complaints(), cluster.Text()]));
-            if (strike.Inconclusive is { } reason)
+            TestContext.Current.TestOutputHelper?.WriteLine($"{store}: {faultName}: {injection}");
+            Assert.True(cluster.Recording.Problems() is [], string.Join('\n', [.. cluster.Recording.Problems(), cluster.Describe()]));
+            if (injection.Inconclusive is { } reason)
                 Assert.Skip($"Inconclusive on a busy machine: {reason}.");
         }
         catch
@@ -49,12 +49,12 @@ public sealed class StoreCluster : IAsyncDisposable
         }
     }
 
-    private async Task<Cluster> ClusterOnAsync(string store, TimeSpan lease)
+    private async Task<Cluster> ClusterOnAsync(string store, TimeSpan leaseDuration)
     {
         if (_cluster is not null && _store == store)
             return _cluster;
         await DisposeAsync();
-        (_cluster, _store) = (await Cluster.StartAsync(store, lease), store);
+        (_cluster, _store) = (await Cluster.StartAsync(store, leaseDuration), store);
         await _cluster.CheckJobsAsync();
         return _cluster;
     }

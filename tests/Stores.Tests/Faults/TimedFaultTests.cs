@@ -5,14 +5,14 @@ namespace AspireElection.Faults;
 /// <summary>
 /// Every fault on every store that it can affect, within the recovery times that the documentation states.
 /// </summary>
-[Collection(FaultTestsAlone.Name), FullTier]
+[Collection(ExclusiveMachineCollection.Name), FullTier]
 public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreCluster>
 {
     public static TheoryData<string, string> Faults =>
     [
-        .. from store in Fault.Everywhere.Append(Ground.Connected).Append(Ground.Sentinel)
+        .. from store in Fault.AllStores.Append(Testbed.RedisWithFailoverOnDisconnect).Append(Testbed.Sentinel)
            from fault in FaultTable.All
-           where fault.Stores.Contains(store == Ground.Connected ? "redis" : store)
+           where fault.Stores.Contains(store == Testbed.RedisWithFailoverOnDisconnect ? "redis" : store)
            select (store, fault.Name),
     ];
 
@@ -20,5 +20,5 @@ public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreC
     /// Rows that are not enumerated during discovery run in order, so each store's cluster starts once.
     /// </remarks>
     [Theory, MemberData(nameof(Faults), DisableDiscoveryEnumeration = true)]
-    public Task The_election_stays_safe_and_recovers_within_its_bound(string store, string fault) => cluster.StrikeAsync(store, fault, timed: true);
+    public Task The_election_stays_safe_and_recovers_within_its_bound(string store, string fault) => cluster.InjectAsync(store, fault, timed: true);
 }

@@ -11,11 +11,11 @@ public sealed class ClientGoTests(KubernetesServer server) : KubernetesFacts(ser
     public async Task Every_renewal_is_visible_to_client_go()
     {
         var store = Store();
-        var grant = await Acquire(store, Stand("node-1"));
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
         var seen = new HashSet<string> { AsComparedByClientGo((await LeaseAsync())!.Spec) };
         for (var i = 0; i < 10; i++)
         {
-            Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, Ending));
+            Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, TestCancellation));
             var record = AsComparedByClientGo((await LeaseAsync())!.Spec);
             Assert.True(seen.Add(record), $"A renewal repeated the record {record}.");
         }

@@ -60,7 +60,7 @@ public sealed class ErrorTests(KubernetesServer server) : KubernetesFacts(server
     public Task A_proxy_that_echoes_the_token_is_quoted_without_it() => AssertFailsAsync(
         Server.Configuration(token: Secret),
         "(400: invalid header Bearer ***)",
-        new Tampering(request => new HttpResponseMessage(HttpStatusCode.BadRequest)
+        new RequestInterceptor(request => new HttpResponseMessage(HttpStatusCode.BadRequest)
         {
             Content = new StringContent($"invalid header {request.Headers.Authorization}"),
         }));
@@ -70,7 +70,7 @@ public sealed class ErrorTests(KubernetesServer server) : KubernetesFacts(server
 
     private KubernetesClientConfiguration Trusting(string caFile)
     {
-        var configuration = Server.Configuration(space: Space);
+        var configuration = Server.Configuration(namespaceName: Namespace);
         configuration.SkipTlsVerify = false;
         configuration.SslCaCerts = new X509Certificate2Collection();
         configuration.SslCaCerts.ImportFromPemFile(caFile);
@@ -78,13 +78,13 @@ public sealed class ErrorTests(KubernetesServer server) : KubernetesFacts(server
     }
 
     private async Task AssertFailsAsync(
-        KubernetesClientConfiguration configuration, string expected, Tampering? proxy = null)
+        KubernetesClientConfiguration configuration, string expected, RequestInterceptor? proxy = null)
     {
         using var client = proxy is null ? null : new k8s.Kubernetes(configuration, proxy);
         await using var store = client is null
-            ? new KubernetesStore(new KubernetesOptions(configuration, Space))
-            : new KubernetesStore(client, Space);
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1")));
+            ? new KubernetesStore(new KubernetesOptions(configuration, Namespace))
+            : new KubernetesStore(client, Namespace);
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
         TestContext.Current.TestOutputHelper?.WriteLine(error.Message);
         Assert.Contains(expected, error.Message);
         Assert.DoesNotContain('\n', error.Message);

@@ -17,31 +17,31 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     public async Task A_starting_server_that_refuses_everything_is_not_a_missing_permission(HttpStatusCode status)
     {
         var isStarting = true;
-        using var client = Tampered(_ => Volatile.Read(ref isStarting) ? Tampering.Refusal(status, Denial) : null);
+        using var client = CreateInterceptedClient(_ => Volatile.Read(ref isStarting) ? RequestInterceptor.CreateErrorResponse(status, Denial) : null);
         var store = Store(client);
-        Assert.False((await FailAsync(store)).RightIsMissing);
+        Assert.False((await FailAsync(store)).IsPermissionDenied);
         Volatile.Write(ref isStarting, false);
-        await Acquire(store, Stand("node-1"));
+        await Acquire(store, CreateCandidacy("node-1"));
     }
 
     [Fact]
     public async Task A_node_that_starts_before_its_role_binding_is_loaded_leads()
     {
         var reviews = 0;
-        using var client = Tampered(request => IsReview(request) && Interlocked.Increment(ref reviews) <= 12
+        using var client = CreateInterceptedClient(request => IsReview(request) && Interlocked.Increment(ref reviews) <= 12
             ? new HttpResponseMessage { Content = new StringContent("""{"spec":{},"status":{"allowed":false}}""") }
             : null);
-        await Acquire(Store(client), Stand("node-1"));
+        await Acquire(Store(client), CreateCandidacy("node-1"));
     }
 
     [Fact]
     public async Task A_node_whose_requests_are_denied_briefly_after_its_review_leads()
     {
         var requests = 0;
-        using var client = Tampered(request => !IsReview(request) && Interlocked.Increment(ref requests) <= 3
-            ? Tampering.Refusal(HttpStatusCode.Forbidden, Denial)
+        using var client = CreateInterceptedClient(request => !IsReview(request) && Interlocked.Increment(ref requests) <= 3
+            ? RequestInterceptor.CreateErrorResponse(HttpStatusCode.Forbidden, Denial)
             : null);
-        await Acquire(Store(client), Stand("node-1"));
+        await Acquire(Store(client), CreateCandidacy("node-1"));
     }
 
     [Fact]
@@ -54,12 +54,12 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
             Verbs = ["create", "list", "patch"],
         };
         await GrantAsync(new V1Role { Metadata = new V1ObjectMeta { Name = "no-watch" }, Rules = [rule] });
-        using var client = new k8s.Kubernetes(Server.Configuration("worker", Space));
+        using var client = new k8s.Kubernetes(Server.Configuration("worker", Namespace));
         var store = Store(client);
-        var expected = $"does not allow this node to watch leases in namespace '{Space}'";
+        var expected = $"does not allow this node to watch leases in namespace '{Namespace}'";
         // The authorizer learns of a new role asynchronously.
         await Until(
-            async () => await FailAsync(store) is { RightIsMissing: true } error &&
+            async () => await FailAsync(store) is { IsPermissionDenied: true } error &&
                 error.Message.Contains(expected, StringComparison.Ordinal),
             "only one verb is missing");
     }
@@ -69,35 +69,35 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     {
         using var client = new k8s.Kubernetes(Server.Configuration(token: ""));
         var error = await FailAsync(Store(client));
-        Assert.True(error.RightIsMissing);
+        Assert.True(error.IsPermissionDenied);
         Assert.Contains("User \"system:anonymous\" cannot list", error.Message);
     }
 
     [Fact]
     public async Task A_namespace_that_is_being_deleted_is_not_a_missing_permission()
     {
-        await Client.CoreV1.DeleteNamespaceAsync(Space);
+        await Client.CoreV1.DeleteNamespaceAsync(Namespace);
         // The admission plugin learns of the deletion asynchronously.
         var probe = new V1Lease { Metadata = new V1ObjectMeta { Name = "probe" } };
         await Until(
             async () => await Record.ExceptionAsync(
-                () => Client.CoordinationV1.CreateNamespacedLeaseAsync(probe, Space, dryRun: "All")) is not null,
+                () => Client.CoordinationV1.CreateNamespacedLeaseAsync(probe, Namespace, dryRun: "All")) is not null,
             "the namespace refuses new objects");
         var error = await FailAsync(Store(Client));
-        Assert.False(error.RightIsMissing);
+        Assert.False(error.IsPermissionDenied);
         Assert.Contains("because it is being terminated); check the quotas", error.Message);
     }
 
     private static bool IsReview(HttpRequestMessage request) =>
         request.RequestUri!.AbsolutePath.EndsWith("/selfsubjectaccessreviews", StringComparison.Ordinal);
 
-    private k8s.Kubernetes Tampered(Func<HttpRequestMessage, HttpResponseMessage?> respond) =>
-        new(Server.Configuration(space: Space), new Tampering(respond));
+    private k8s.Kubernetes CreateInterceptedClient(Func<HttpRequestMessage, HttpResponseMessage?> respond) =>
+        new(Server.Configuration(namespaceName: Namespace), new RequestInterceptor(respond));
 
-    private KubernetesStore Store(IKubernetes client) => Keep(new KubernetesStore(client, Space, new QuickRetries()));
+    private KubernetesStore Store(IKubernetes client) => DisposeAfterTest(new KubernetesStore(client, Namespace, new QuickRetries()));
 
     private Task<StoreUnavailableException> FailAsync(KubernetesStore store) =>
-        Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-1")));
+        Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
 
     /// <summary>The system's clock, except that the delay between denied attempts is a millisecond.</summary>
     private sealed class QuickRetries : TimeProvider

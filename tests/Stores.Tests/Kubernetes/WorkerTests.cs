@@ -1,5 +1,5 @@
 using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
 using k8s;
 using k8s.Models;
@@ -11,7 +11,7 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 /// </summary>
 public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(server)
 {
-    private static readonly TimeSpan s_startup = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_startupTimeout = TimeSpan.FromMinutes(1);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("election-kubeconfig-").FullName;
 
@@ -34,27 +34,27 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
             Spec = new V1SubjectAccessReviewSpec
             {
                 User = "worker",
-                ResourceAttributes = new V1ResourceAttributes { Group = "coordination.k8s.io", Resource = "leases", Verb = "list", NamespaceProperty = Space },
+                ResourceAttributes = new V1ResourceAttributes { Group = "coordination.k8s.io", Resource = "leases", Verb = "list", NamespaceProperty = Namespace },
             },
         };
         await Until(async () => (await Client.AuthorizationV1.CreateSubjectAccessReviewAsync(review)).Status.Allowed, "the role is in effect");
 
         await using var first = await WorkerInProcess.StartAsync(Flags("n1"));
-        await first.LeadsAsync();
+        await first.WaitUntilLeaderAsync();
         await using var second = await WorkerInProcess.StartAsync(Flags("n2"));
         await Wait.UntilAsync(async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members are listed");
         await Wait.UntilAsync(async () => (await second.JsonAsync("/jobs")).GetArrayLength() > 0, "the job states are listed");
         await first.StopAsync();
-        await second.LeadsAsync();
+        await second.WaitUntilLeaderAsync();
     }
 
     [Fact, FullTier]
     public async Task A_killed_leader_on_the_same_machine_is_replaced_before_its_lease_expires()
     {
         await using var first = new WorkerProcess(Flags("n1", "admin", "60s"));
-        await Wait.UntilAsync(() => first.BecameLeader, "the first leads", within: s_startup);
+        await Wait.UntilAsync(() => first.BecameLeader, "the first leads", within: s_startupTimeout);
         await using var second = new WorkerProcess(Flags("n2", "admin", "60s"));
-        await Wait.UntilAsync(() => second.Output.Any(l => l.Contains("NEW LEADER n1", StringComparison.Ordinal)), "the second follows", within: s_startup);
+        await Wait.UntilAsync(() => second.Output.Any(l => l.Contains("NEW LEADER n1", StringComparison.Ordinal)), "the second follows", within: s_startupTimeout);
         Signal.Send(first.Id, Signal.Kill);
         await Until(() => second.BecameLeader, "the second leads");
     }
@@ -63,11 +63,11 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     public async Task A_missing_permission_fails_startup_with_a_one_line_error()
     {
         await using var worker = new WorkerProcess(Flags("n1"));
-        Assert.Equal(2, await worker.EndAsync());
-        Assert.StartsWith($"kubernetes https://127.0.0.1:{Server.Port} does not allow this node to create, list, watch, patch leases in namespace '{Space}'", worker.Errors[^1]);
+        Assert.Equal(2, await worker.WaitForExitAsync());
+        Assert.StartsWith($"kubernetes https://127.0.0.1:{Server.Port} does not allow this node to create, list, watch, patch leases in namespace '{Namespace}'", worker.Errors[^1]);
         Assert.EndsWith("; grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes/role.yaml", worker.Errors[^1]);
     }
 
-    private string Flags(string node, string token = "worker", string lease = "6s") =>
-        $"--store kubernetes --kubeconfig {KubernetesServer.Kubeconfig(_folder, Server.Port, token)} --namespace {Space} --node-id {node} --lease-duration {lease}";
+    private string Flags(string node, string token = "worker", string leaseDuration = "6s") =>
+        $"--store kubernetes --kubeconfig {KubernetesServer.Kubeconfig(_folder, Server.Port, token)} --namespace {Namespace} --node-id {node} --lease-duration {leaseDuration}";
 }

@@ -17,14 +17,14 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     [InlineData("Multiplexing=true")]
     public async Task The_schema_does_not_stay_on_a_pooled_connection(string pooling)
     {
-        var source = Keep(NpgsqlDataSource.Create($"{Server.ConnectionString};Maximum Pool Size=1;{pooling}"));
-        var store = Keep(new PostgresStore(source, Clock) { Schema = _name });
-        var grant = await Acquire(store, Stand("node-1"));
-        await store.WriteAsync(grant.Term, "key", "value", Ending);
-        Assert.Equal("value", (await store.ReadAsync(Election, "", Ending))["key"]);
+        var source = DisposeAfterTest(NpgsqlDataSource.Create($"{Server.ConnectionString};Maximum Pool Size=1;{pooling}"));
+        var store = DisposeAfterTest(new PostgresStore(source, Clock) { Schema = _name });
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
+        await store.WriteAsync(grant.Term, "key", "value", TestCancellation);
+        Assert.Equal("value", (await store.ReadAsync(Election, "", TestCancellation))["key"]);
         await using var settings = source.CreateCommand("SELECT concat(current_schema(), ' ', current_setting('synchronous_commit'))");
-        Assert.Equal($"public {await AskAsync<string>("SHOW synchronous_commit")}", await settings.ExecuteScalarAsync());
-        Assert.Equal(1, await AskAsync<long>($"SELECT count(*) FROM {_name}.election_ledger"));
+        Assert.Equal($"public {await QueryScalarAsync<string>("SHOW synchronous_commit")}", await settings.ExecuteScalarAsync());
+        Assert.Equal(1, await QueryScalarAsync<long>($"SELECT count(*) FROM {_name}.election_ledger"));
     }
 
     [Fact]
@@ -35,29 +35,29 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
             CREATE ROLE {_name} LOGIN NOINHERIT PASSWORD 'secret' IN ROLE {_name}_owner
             """);
         var login = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Username = _name, Password = "secret" };
-        await Acquire(WithInitializer(login.ConnectionString, $"SET ROLE {_name}_owner; SET search_path = {_name}"), Stand("node-1"));
-        Assert.Equal("node-1", await AskAsync<string>($"SELECT node_id FROM {_name}.election_terms"));
+        await Acquire(WithInitializer(login.ConnectionString, $"SET ROLE {_name}_owner; SET search_path = {_name}"), CreateCandidacy("node-1"));
+        Assert.Equal("node-1", await QueryScalarAsync<string>($"SELECT node_id FROM {_name}.election_terms"));
     }
 
     [Fact]
     public async Task An_initializer_does_not_move_an_election_away_from_nodes_that_do_not_run_it()
     {
         await Server.QueryAsync($"CREATE SCHEMA {_name}");
-        var earlierRelease = NewStore();
-        var grant = await Acquire(earlierRelease, Stand("node-1"));
-        var next = Acquire(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"), Stand("node-2"));
+        var earlierRelease = CreateStore();
+        var grant = await Acquire(earlierRelease, CreateCandidacy("node-1"));
+        var next = Acquire(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"), CreateCandidacy("node-2"));
         await UntilWaiting(1);
         Assert.False(next.IsCompleted);
-        await earlierRelease.ReleaseAsync(grant.Term, Ending);
-        Assert.True((await next).GivenBack);
+        await earlierRelease.ReleaseAsync(grant.Term, TestCancellation);
+        Assert.True((await next).PreviousTermReleased);
     }
 
     [Fact]
     public async Task Tables_in_use_on_both_search_paths_are_refused_until_a_schema_is_chosen()
     {
-        await Acquire(NewStore(), Stand("node-1"));
-        await Acquire(Keep(new PostgresStore(Source, Clock) { Schema = _name }), Stand("other", election: "other"));
-        var refused = await Refused(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"));
+        await Acquire(CreateStore(), CreateCandidacy("node-1"));
+        await Acquire(DisposeAfterTest(new PostgresStore(Source, Clock) { Schema = _name }), CreateCandidacy("other", election: "other"));
+        var refused = await GetAcquireErrorAsync(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"));
         Assert.Contains("set the store's Schema option", refused, StringComparison.Ordinal);
     }
 
@@ -73,15 +73,15 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
             builder.UsePasswordProvider(_ => Server.Password, (_, _) => ValueTask.FromResult(Server.Password));
         if (from == "periodic provider")
             builder.UsePeriodicPasswordProvider((_, _) => ValueTask.FromResult(Server.Password), LongLease, LongLease);
-        var source = Keep(builder.Build());
-        var store = Keep(new PostgresStore(source, Clock));
+        var source = DisposeAfterTest(builder.Build());
+        var store = DisposeAfterTest(new PostgresStore(source, Clock));
         if (from == "changed later")
         {
-            Assert.Contains("No password has been provided", await Refused(store), StringComparison.Ordinal);
+            Assert.Contains("No password has been provided", await GetAcquireErrorAsync(store), StringComparison.Ordinal);
             source.Password = Server.Password;
         }
 
-        await Acquire(store, Stand("node-1"));
+        await Acquire(store, CreateCandidacy("node-1"));
     }
 
     private PostgresStore WithInitializer(string connectionString, string sql)
@@ -93,6 +93,6 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
                 await using var command = new NpgsqlCommand(sql, connection);
                 await command.ExecuteNonQueryAsync();
             });
-        return Keep(new PostgresStore(Keep(builder.Build()), Clock));
+        return DisposeAfterTest(new PostgresStore(DisposeAfterTest(builder.Build()), Clock));
     }
 }

@@ -16,49 +16,49 @@ public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(serve
     [Fact]
     public async Task Without_FailoverOnDisconnect_a_late_node_waits_for_the_leaders_lease_duration()
     {
-        var lease = TestLeases.Short;
-        await Acquire(NewStore(), Stand("node-1", lease));
+        var leaseDuration = TestLeases.Short;
+        await Acquire(CreateStore(), CreateCandidacy("node-1", leaseDuration));
         var ended = Clock.GetTimestamp();
         await TerminateHolderAsync();
-        var next = await Acquire(NewStore(), Waiting("node-2", lease / 2));
-        Assert.InRange(Clock.GetElapsedTime(ended, next.AnchoredAt), lease, TimeSpan.MaxValue);
+        var next = await Acquire(CreateStore(), CreateExpiryWaitingCandidacy("node-2", leaseDuration / 2));
+        Assert.InRange(Clock.GetElapsedTime(ended, next.AnchoredAt), leaseDuration, TimeSpan.MaxValue);
     }
 
     [Fact]
     public async Task Without_FailoverOnDisconnect_a_release_or_a_reconnecting_leader_causes_no_wait()
     {
-        var (store, candidacy) = (NewStore(), Waiting("node-1", LongLease));
+        var (store, candidacy) = (CreateStore(), CreateExpiryWaitingCandidacy("node-1", LongLease));
         var first = await Acquire(store, candidacy);
         await TerminateHolderAsync();
         await Until(async () => await TryRenewAsync(store, first.Term) == RenewAnswer.Lost, "the leader notices");
         var second = await Acquire(store, candidacy);
 
-        var next = Acquire(NewStore(), Waiting("node-2", LongLease));
+        var next = Acquire(CreateStore(), CreateExpiryWaitingCandidacy("node-2", LongLease));
         await UntilWaiting(1);
-        await store.ReleaseAsync(second.Term, Ending);
-        Assert.True((await next).GivenBack);
+        await store.ReleaseAsync(second.Term, TestCancellation);
+        Assert.True((await next).PreviousTermReleased);
     }
 
     [Fact]
     public async Task By_default_the_failover_is_immediate_and_the_log_counts_from_the_end_of_the_session()
     {
         await using var proxy = new TcpProxy(Server.Port);
-        await Acquire(NewStore(Through(proxy)), Stand("node-1"));
-        var log = new KeptLog();
+        await Acquire(CreateStore(Through(proxy)), CreateCandidacy("node-1"));
+        var log = new CapturingLogger();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(log);
-        builder.AddElection(Election, options => (options.NodeId, options.Rehearses) = ("node-2", false)).UsePostgres(Source);
+        builder.AddElection(Election, options => (options.NodeId, options.WarmUp) = ("node-2", false)).UsePostgres(Source);
         using var host = builder.Build();
-        await host.StartAsync(Ending);
+        await host.StartAsync(TestCancellation);
         await UntilWaiting(1);
         await Until(() => host.GetElection(Election).Leader is not null, "node-2 sees the leader");
 
         proxy.Cut();
-        await Until(() => string.Concat(log.Lines).Contains("Nobody led", StringComparison.Ordinal), "the failover is logged");
-        Assert.Matches(@"node-1 lost its database session; node-2 leads .* Nobody led for \d+\.\d\d s after that", string.Concat(log.Lines));
-        await host.StopAsync(Ending);
+        await Until(() => string.Concat(log.Lines).Contains("There was no leader", StringComparison.Ordinal), "the failover is logged");
+        Assert.Matches(@"node-1 lost its database session; node-2 acquired .* There was no leader for \d+\.\d\d s after that", string.Concat(log.Lines));
+        await host.StopAsync(TestCancellation);
     }
 
-    private Candidacy Waiting(string node, TimeSpan lease) =>
-        new(Election, new CandidateId(node, $"{node}-first"), lease) { WaitsForExpiry = true };
+    private Candidacy CreateExpiryWaitingCandidacy(string node, TimeSpan leaseDuration) =>
+        new(Election, new CandidateId(node, $"{node}-first"), leaseDuration) { WaitsForExpiry = true };
 }

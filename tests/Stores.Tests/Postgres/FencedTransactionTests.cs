@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Postgres;
 [Collection(SharedPostgres.Name)]
 public sealed class FencedTransactionTests(PostgresServer server) : PostgresFacts(server)
 {
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task An_older_term_is_refused_and_so_is_an_equal_token_of_another_holder()
@@ -20,7 +20,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         await Assert.ThrowsAsync<StaleTermException>(() => CommitAsync(TermOf("node-2", 6)));
         await CommitAsync(TermOf("node-2", 7));
         await Assert.ThrowsAsync<StaleTermException>(() => CommitAsync(TermOf("node-1", 6)));
-        Assert.Equal(7, await AskAsync<long>("SELECT token FROM election_fence WHERE election = $1", Election));
+        Assert.Equal(7, await QueryScalarAsync<long>("SELECT token FROM election_fence WHERE election = $1", Election));
     }
 
     [Fact]
@@ -38,35 +38,35 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     [Fact]
     public async Task Concurrent_first_transactions_create_the_fence_table_without_conflict()
     {
-        await AskAsync<object>("DROP TABLE IF EXISTS election_fence; SELECT 1");
+        await QueryScalarAsync<object>("DROP TABLE IF EXISTS election_fence; SELECT 1");
         await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => CommitAsync(TermOf("node-1", 5))));
     }
 
     [Fact]
     public async Task An_unresponsive_predecessor_does_not_block_the_next_leader()
     {
-        var lease = TestLeases.Short;
+        var leaseDuration = TestLeases.Short;
         await CommitAsync(TermOf("node-0", 4));
-        var frozen = await BeginAsync(TermOf("node-1", 5), lease);
-        await CommitAsync(TermOf("node-2", 6), lease);
+        var frozen = await BeginAsync(TermOf("node-1", 5), leaseDuration);
+        await CommitAsync(TermOf("node-2", 6), leaseDuration);
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => frozen.CommitAsync());
         await frozen.DisposeAsync();
-        Assert.Equal(6, await AskAsync<long>("SELECT token FROM election_fence WHERE election = $1", Election));
+        Assert.Equal(6, await QueryScalarAsync<long>("SELECT token FROM election_fence WHERE election = $1", Election));
     }
 
     [Fact]
     public async Task The_wait_for_a_predecessors_running_statement_is_bounded_by_the_lock_timeout()
     {
-        var lease = TimeSpan.FromSeconds(2);
+        var leaseDuration = TimeSpan.FromSeconds(2);
         await CommitAsync(TermOf("node-0", 4));
         await using var running = await BeginAsync(TermOf("node-1", 5));
         await using var sleep = new NpgsqlCommand("SELECT pg_sleep(60)", running.Connection);
         using var ending = new CancellationTokenSource();
         var work = sleep.ExecuteNonQueryAsync(ending.Token);
         var before = Clock.GetTimestamp();
-        var refused = await Assert.ThrowsAsync<PostgresException>(() => BeginAsync(TermOf("node-2", 6), lease));
+        var refused = await Assert.ThrowsAsync<PostgresException>(() => BeginAsync(TermOf("node-2", 6), leaseDuration));
         Assert.Equal(PostgresErrorCodes.LockNotAvailable, refused.SqlState);
-        Assert.True(Since(before) >= lease * 2, "The successor waited for less than two lease durations.");
+        Assert.True(Since(before) >= leaseDuration * 2, "The successor waited for less than two lease durations.");
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(8), Since(before), "The wait for the predecessor");
         await ending.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => work);
@@ -78,10 +78,10 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         await using var proxy = new TcpProxy(Server.Port);
         await using var cut = NpgsqlDataSource.Create(Through(proxy));
         await CommitAsync(TermOf("node-0", 4));
-        await using var running = await PostgresFencedTransaction.BeginAsync(cut, TermOf("node-1", 5), Lease);
+        await using var running = await PostgresFencedTransaction.BeginAsync(cut, TermOf("node-1", 5), LeaseDuration);
         await using var sleep = new NpgsqlCommand("SELECT pg_sleep(60)", running.Connection);
         var work = sleep.ExecuteNonQueryAsync();
-        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == 1, "the predecessor's statement is running");
+        await Until(async () => await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == 1, "the predecessor's statement is running");
         var next = CommitAsync(TermOf("node-2", 6));
         proxy.Cut();
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => work);
@@ -108,12 +108,12 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
 
     private Term TermOf(string node, long token) => new(Election, new CandidateId(node, "mine"), token);
 
-    private Task<PostgresFencedTransaction> BeginAsync(Term term, TimeSpan? lease = null) =>
-        PostgresFencedTransaction.BeginAsync(Source, term, lease ?? Lease).WaitAsync(Bound);
+    private Task<PostgresFencedTransaction> BeginAsync(Term term, TimeSpan? leaseDuration = null) =>
+        PostgresFencedTransaction.BeginAsync(Source, term, leaseDuration ?? LeaseDuration).WaitAsync(WaitTimeout);
 
-    private async Task CommitAsync(Term term, TimeSpan? lease = null)
+    private async Task CommitAsync(Term term, TimeSpan? leaseDuration = null)
     {
-        await using var fenced = await BeginAsync(term, lease);
+        await using var fenced = await BeginAsync(term, leaseDuration);
         await fenced.CommitAsync();
     }
 }

@@ -9,20 +9,20 @@ namespace AspireElection.Stores.Tests.Postgres;
 [Collection(SharedPostgres.Name)]
 public sealed class FollowerTests(PostgresServer server, ITestOutputHelper output) : PostgresFacts(server)
 {
-    private const string Beat = "SELECT last_heartbeat FROM node_records WHERE election = $1 AND id = 'follower'";
+    private const string LastHeartbeatSql = "SELECT last_heartbeat FROM node_records WHERE election = $1 AND id = 'follower'";
 
     [Fact]
     [FullTier]
     public async Task With_default_settings_an_idle_follower_makes_one_round_trip_every_ten_seconds()
     {
         await using var proxy = new CountingProxy(Server.Port);
-        await using var leader = new Candidate(Election, NewStore(), new ElectionOptions { NodeId = "leader" });
-        await leader.UntilLeadingAsync().WaitAsync(Bound);
-        await using var follower = new Candidate(Election, NewStore(Through(proxy)), new ElectionOptions { NodeId = "follower" });
+        await using var leader = new Candidate(Election, CreateStore(), new ElectionOptions { NodeId = "leader" });
+        await leader.UntilLeadingAsync().WaitAsync(WaitTimeout);
+        await using var follower = new Candidate(Election, CreateStore(Through(proxy)), new ElectionOptions { NodeId = "follower" });
         await follower.StartAsync();
         await UntilElapsedAsync(TimeSpan.FromSeconds(25));
         Assert.Equal(("leader", Role.Follower), (follower.Leader?.NodeId, follower.Role));
-        var (before, beat, trips, asked) = (Clock.GetTimestamp(), await AskAsync<DateTime>(Beat, Election), proxy.Trips, proxy.Asked);
+        var (before, lastHeartbeat, trips, requests) = (Clock.GetTimestamp(), await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election), proxy.RoundTrips, proxy.Requests);
         for (var second = 0; second < 60; second++)
         {
             await UntilElapsedAsync(TimeSpan.FromSeconds(1));
@@ -31,23 +31,23 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
             Assert.Equal(TimeSpan.Zero, follower.StoreOutage);
         }
 
-        var done = proxy.Trips - trips;
-        output.WriteLine($"{done} round trips in {Since(before).TotalSeconds:0.0} s");
-        Assert.InRange(done, 5, 7);
+        var roundTrips = proxy.RoundTrips - trips;
+        output.WriteLine($"{roundTrips} round trips in {Since(before).TotalSeconds:0.0} s");
+        Assert.InRange(roundTrips, 5, 7);
         // These round trips only restart the wait, and a handover benchmark must not count them as requests.
-        Assert.Equal(asked, proxy.Asked);
+        Assert.Equal(requests, proxy.Requests);
         // The follower's heartbeat is current, and it still sees the leader.
-        Assert.InRange(await AskAsync<DateTime>(Beat, Election) - beat, TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(75));
+        Assert.InRange(await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election) - lastHeartbeat, TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(75));
         Assert.Equal(("leader", Role.Follower), (follower.Leader?.NodeId, follower.Role));
         Assert.Equal(2, follower.Members.Count);
-        Assert.Null(follower.StoreTrouble);
+        Assert.Null(follower.StoreError);
 
         // A change is sent immediately.
         follower.Priority = -2;
-        await Until(async () => await AskAsync<int>("SELECT priority FROM node_records WHERE election = $1 AND id = 'follower'", Election) == -2, "the follower's new priority is recorded");
+        await Until(async () => await QueryScalarAsync<int>("SELECT priority FROM node_records WHERE election = $1 AND id = 'follower'", Election) == -2, "the follower's new priority is recorded");
         await leader.ResignAsync();
         await Until(() => follower.IsLeader, "the follower leads");
-        await Until(async () => await AskAsync<string>("SELECT status FROM node_records WHERE election = $1 AND id = 'follower'", Election) == "leader", "the follower is listed as the leader");
+        await Until(async () => await QueryScalarAsync<string>("SELECT status FROM node_records WHERE election = $1 AND id = 'follower'", Election) == "leader", "the follower is listed as the leader");
 
         static async Task UntilElapsedAsync(TimeSpan duration)
         {
@@ -61,33 +61,33 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     public async Task A_wait_that_times_out_is_restarted_in_the_same_session()
     {
         const string Waiting = "SELECT pid FROM pg_stat_activity WHERE application_name = 'AspireElection 0 follower' AND wait_event = 'advisory'";
-        await Acquire(NewStore(), Stand("leader"));
-        _ = Acquire(NewStore(), Stand("follower"));
-        await Until(async () => await AskAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "the follower is waiting");
-        var (session, since) = (await AskAsync<int>(Waiting), Clock.GetTimestamp());
+        await Acquire(CreateStore(), CreateCandidacy("leader"));
+        _ = Acquire(CreateStore(), CreateCandidacy("follower"));
+        await Until(async () => await QueryScalarAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "the follower is waiting");
+        var (session, since) = (await QueryScalarAsync<int>(Waiting), Clock.GetTimestamp());
         var waits = new HashSet<DateTime>();
-        while ((waits.Count < 3 || Since(since) < WaitStatement.Longest * 2) && Since(since) < WaitStatement.Longest * 3)
+        while ((waits.Count < 3 || Since(since) < WaitStatement.MaxDuration * 2) && Since(since) < WaitStatement.MaxDuration * 3)
         {
-            waits.Add(await AskAsync<DateTime>("SELECT max(query_start) FROM pg_stat_activity WHERE pid = $1", session));
+            waits.Add(await QueryScalarAsync<DateTime>("SELECT max(query_start) FROM pg_stat_activity WHERE pid = $1", session));
             using var moment = new PeriodicTimer(TimeSpan.FromMilliseconds(200), Clock);
             await moment.WaitForNextTickAsync();
         }
 
         Assert.InRange(waits.Count, 3, int.MaxValue);
-        await Until(async () => await AskAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "the follower is still waiting");
-        Assert.Equal(session, await AskAsync<int>(Waiting));
+        await Until(async () => await QueryScalarAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "the follower is still waiting");
+        Assert.Equal(session, await QueryScalarAsync<int>(Waiting));
     }
 
     [Fact]
     public async Task A_waiter_sends_its_heartbeat_with_its_wait_statement()
     {
-        var (store, standing) = (NewStore(), Stand("follower"));
-        var leader = await Acquire(NewStore(), Stand("leader"));
-        await SayAsync(store, standing);
-        var said = await AskAsync<DateTime>(Beat, Election);
-        var waiting = Acquire(store, standing);
+        var (store, candidacy) = (CreateStore(), CreateCandidacy("follower"));
+        var leader = await Acquire(CreateStore(), CreateCandidacy("leader"));
+        await SendHeartbeatAsync(store, candidacy);
+        var lastHeartbeat = await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election);
+        var waiting = Acquire(store, candidacy);
         await UntilWaiting(1);
-        await Until(async () => await AskAsync<DateTime>(Beat, Election) > said, "the follower's heartbeat is updated");
+        await Until(async () => await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election) > lastHeartbeat, "the follower's heartbeat is updated");
         await TerminateHolderAsync();
         Assert.True((await waiting).Term.Token > leader.Term.Token);
     }
@@ -95,13 +95,13 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     [Theory]
     [InlineData("LOCK TABLE node_records IN ACCESS EXCLUSIVE MODE")]
     [InlineData("SELECT FROM node_records FOR UPDATE")]
-    public async Task A_waiter_whose_heartbeat_is_blocked_still_waits_and_acquires_the_lease(string block)
+    public async Task A_waiter_whose_heartbeat_is_blocked_still_waits_and_acquires_the_lease(string lockSql)
     {
-        var (store, standing) = (NewStore(), Stand("follower"));
-        await Acquire(NewStore(), Stand("leader"));
-        await SayAsync(store, standing);
-        await using var transaction = await LockAsync(block);
-        var waiting = Acquire(store, standing);
+        var (store, candidacy) = (CreateStore(), CreateCandidacy("follower"));
+        await Acquire(CreateStore(), CreateCandidacy("leader"));
+        await SendHeartbeatAsync(store, candidacy);
+        await using var transaction = await LockAsync(lockSql);
+        var waiting = Acquire(store, candidacy);
         await UntilWaiting(1);
         var freed = Clock.GetTimestamp();
         await TerminateHolderAsync();
@@ -109,6 +109,6 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(freed), "The failover");
     }
 
-    private async Task SayAsync(PostgresStore store, Candidacy standing) =>
-        await store.HeartbeatAsync(new Member(Election, standing.Id, Role.Candidate, 0, null, 0), CancellationToken.None).AsTask().WaitAsync(Bound);
+    private async Task SendHeartbeatAsync(PostgresStore store, Candidacy candidacy) =>
+        await store.HeartbeatAsync(new Member(Election, candidacy.Id, Role.Candidate, 0, null, 0), CancellationToken.None).AsTask().WaitAsync(WaitTimeout);
 }

@@ -10,17 +10,17 @@ namespace AspireElection.Stores.Tests.Postgres;
 [Collection(SharedPostgres.Name)]
 public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
 {
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Dead_waiters_leave_the_queue_and_each_frozen_one_delays_the_handover_only_briefly()
     {
-        var store = NewStore();
-        var leader = await Acquire(store, Stand("leader", Lease * 2));
-        await using var one = Worker("frozen-1");
-        await using var two = Worker("frozen-2");
-        await using var three = Worker("dead");
-        await Wait.UntilAsync(async () => await CountWaitingAsync() == 3, "the workers start and wait in the queue", within: Lease);
+        var store = CreateStore();
+        var leader = await Acquire(store, CreateCandidacy("leader", LeaseDuration * 2));
+        await using var one = StartWorker("frozen-1");
+        await using var two = StartWorker("frozen-2");
+        await using var three = StartWorker("dead");
+        await Wait.UntilAsync(async () => await CountWaitingAsync() == 3, "the workers start and wait in the queue", within: LeaseDuration);
 
         // The server notices within the connection check interval, well before a waiter would restart its wait.
         var killed = Clock.GetTimestamp();
@@ -30,7 +30,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
 
         Signal.Send(one.Id, Signal.Stop);
         Signal.Send(two.Id, Signal.Stop);
-        var waiting = Acquire(store, Stand("now-alive"));
+        var waiting = Acquire(store, CreateCandidacy("now-alive"));
         await UntilWaiting(3);
         var released = Clock.GetTimestamp();
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
@@ -52,15 +52,15 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     public async Task A_waiter_queues_again_after_ten_seconds_so_that_it_does_not_hold_back_vacuum()
     {
         const string Oldest = "SELECT coalesce(max(age(backend_xmin)), 0) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter'";
-        var store = NewStore();
-        var leader = await Acquire(store, Stand("leader"));
-        var waiting = Acquire(NewStore(), Stand("waiter"));
-        await Until(async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter' AND wait_event = 'advisory'") == 1, "the candidate is waiting");
-        await AskAsync<object>("CREATE TABLE IF NOT EXISTS grace_tests (id int); SELECT 1");
+        var store = CreateStore();
+        var leader = await Acquire(store, CreateCandidacy("leader"));
+        var waiting = Acquire(CreateStore(), CreateCandidacy("waiter"));
+        await Until(async () => await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter' AND wait_event = 'advisory'") == 1, "the candidate is waiting");
+        await QueryScalarAsync<object>("CREATE TABLE IF NOT EXISTS grace_tests (id int); SELECT 1");
         for (var write = 0; write < 50; write++)
-            await AskAsync<object>("INSERT INTO grace_tests VALUES (1) RETURNING id");
-        Assert.True(await AskAsync<int>(Oldest) >= 50);
-        await Until(async () => await AskAsync<int>(Oldest) < 50 && await CountWaitingAsync() == 1, "the candidate has restarted its wait");
+            await QueryScalarAsync<object>("INSERT INTO grace_tests VALUES (1) RETURNING id");
+        Assert.True(await QueryScalarAsync<int>(Oldest) >= 50);
+        await Until(async () => await QueryScalarAsync<int>(Oldest) < 50 && await CountWaitingAsync() == 1, "the candidate has restarted its wait");
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
         await waiting;
     }
@@ -68,13 +68,13 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_locked_table_does_not_block_the_release_of_a_lease()
     {
-        var store = NewStore();
-        var leader = await Acquire(store, Stand("leader"));
-        var waiting = Acquire(store, Stand("waiter"));
+        var store = CreateStore();
+        var leader = await Acquire(store, CreateCandidacy("leader"));
+        var waiting = Acquire(store, CreateCandidacy("waiter"));
         await UntilWaiting(1);
         await using var transaction = await LockAsync("LOCK TABLE election_terms IN ACCESS EXCLUSIVE MODE");
         var released = store.ReleaseAsync(leader.Term, CancellationToken.None).AsTask();
-        await released.WaitAsync(Bound);
+        await released.WaitAsync(WaitTimeout);
         Assert.False(waiting.IsCompleted, "The waiter acquired the lease while the table was locked.");
         await transaction.RollbackAsync();
         await waiting;
@@ -83,23 +83,23 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     [Fact]
     public async Task A_later_candidate_sees_that_the_previous_term_was_released()
     {
-        var store = NewStore();
-        var leader = await Acquire(store, Stand("leader"));
+        var store = CreateStore();
+        var leader = await Acquire(store, CreateCandidacy("leader"));
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
         await store.DisposeAsync();
-        Assert.True((await Acquire(NewStore(), Stand("later"))).GivenBack);
+        Assert.True((await Acquire(CreateStore(), CreateCandidacy("later"))).PreviousTermReleased);
     }
 
     [Fact]
     public async Task The_warm_up_leaves_no_row()
     {
-        var store = NewStore();
-        await Acquire(store, Stand("leader"));
-        _ = Acquire(store, Stand("waiter"));
+        var store = CreateStore();
+        await Acquire(store, CreateCandidacy("leader"));
+        _ = Acquire(store, CreateCandidacy("waiter"));
         await UntilWaiting(1);
-        Assert.Equal(0L, await AskAsync<long>("SELECT count(*) FROM election_terms WHERE election LIKE 'AspireElection rehearsal%'"));
+        Assert.Equal(0L, await QueryScalarAsync<long>("SELECT count(*) FROM election_terms WHERE election LIKE 'AspireElection rehearsal%'"));
     }
 
-    private WorkerProcess Worker(string node) => new(
-        $"--node-id {node} --lock-name {Election} --lease-duration {Lease.TotalSeconds}s", $"ConnectionStrings__postgres={Server.ConnectionString}");
+    private WorkerProcess StartWorker(string node) => new(
+        $"--node-id {node} --lock-name {Election} --lease-duration {LeaseDuration.TotalSeconds}s", $"ConnectionStrings__postgres={Server.ConnectionString}");
 }

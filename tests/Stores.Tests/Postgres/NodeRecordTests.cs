@@ -9,17 +9,17 @@ public sealed class NodeRecordTests(PostgresServer server) : PostgresFacts(serve
     [Fact]
     public async Task A_late_heartbeat_from_a_replaced_leader_records_it_as_a_follower()
     {
-        var store = NewStore();
-        var past = await Acquire(store, Stand("past"));
+        var store = CreateStore();
+        var past = await Acquire(store, CreateCandidacy("past"));
         await store.ReleaseAsync(past.Term, CancellationToken.None);
-        var present = await Acquire(store, Stand("present"));
-        await SayAsync(present.Term);
-        await SayAsync(past.Term);
+        var present = await Acquire(store, CreateCandidacy("present"));
+        await SendLeaderHeartbeatAsync(present.Term);
+        await SendLeaderHeartbeatAsync(past.Term);
         var members = await store.ListAsync(Election, CancellationToken.None);
         Assert.Equal("present", members.Single(m => m.Role == Role.Leader).Id.NodeId);
         Assert.Equal(Role.Follower, members.Single(m => m.Id.NodeId == "past").Role);
 
-        async Task SayAsync(Term term) =>
+        async Task SendLeaderHeartbeatAsync(Term term) =>
             await store.HeartbeatAsync(new Member(Election, term.Candidate, Role.Leader, 0, null, term.Token), CancellationToken.None);
     }
 }

@@ -9,19 +9,19 @@ public sealed class ObservationTests(PostgresServer server) : PostgresFacts(serv
     [Fact]
     public async Task A_leader_whose_session_has_ended_is_no_longer_reported_to_observers()
     {
-        var grant = await Acquire(NewStore(), Stand("node-1"));
-        Assert.Equal(grant.Term.Token, (await SeenAsync()).Leader?.Term);
+        var grant = await Acquire(CreateStore(), CreateCandidacy("node-1"));
+        Assert.Equal(grant.Term.Token, (await ObserveOnceAsync()).Leader?.Term);
         await TerminateHolderAsync();
         await UntilSessionIsGone("node-1");
-        var seen = await SeenAsync();
+        var seen = await ObserveOnceAsync();
         Assert.Null(seen.Leader);
         Assert.False(seen.Released);
     }
 
-    private async Task<Sighting> SeenAsync()
+    private async Task<Sighting> ObserveOnceAsync()
     {
-        await using var seen = NewStore().ObserveAsync(Election, CancellationToken.None).GetAsyncEnumerator();
-        Assert.True(await seen.MoveNextAsync().AsTask().WaitAsync(Bound));
+        await using var seen = CreateStore().ObserveAsync(Election, CancellationToken.None).GetAsyncEnumerator();
+        Assert.True(await seen.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
         return seen.Current;
     }
 }

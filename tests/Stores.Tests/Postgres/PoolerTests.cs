@@ -26,7 +26,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     public async Task Any_pooler_is_refused_unless_it_is_declared(string mode)
     {
         await using var pooler = await PgBouncer.StartAsync(Server, mode);
-        var refused = await Refused(NewStore(pooler.ConnectionString));
+        var refused = await GetAcquireErrorAsync(CreateStore(pooler.ConnectionString));
         Assert.Contains("the connection goes through a pooler", refused, StringComparison.Ordinal);
         Assert.Contains("or set BehindSessionPooler if the pooler runs in session mode", refused, StringComparison.Ordinal);
     }
@@ -41,7 +41,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         // Create several idle server sessions, so that the connections do not all get the same one by chance.
         if (mode == "transaction")
             await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => HoldAsync(pooler, TimeSpan.FromMilliseconds(50))));
-        var refused = await Refused(NewStore(pooler.ConnectionString, behindSessionPooler: true));
+        var refused = await GetAcquireErrorAsync(CreateStore(pooler.ConnectionString, behindSessionPooler: true));
         Assert.Contains("the pooler shares server sessions between clients", refused, StringComparison.Ordinal);
         Assert.Contains("connect to the server directly, or set pool_mode to session", refused, StringComparison.Ordinal);
     }
@@ -65,19 +65,19 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         }));
         try
         {
-            var store = Keep(new PostgresStore(source, Clock) { BehindSessionPooler = true, Schema = "pooled" });
-            await using var observer = store.ObserveAsync(Election, Ending).GetAsyncEnumerator(Ending);
-            Assert.True(await observer.MoveNextAsync().AsTask().WaitAsync(Bound));
+            var store = DisposeAfterTest(new PostgresStore(source, Clock) { BehindSessionPooler = true, Schema = "pooled" });
+            await using var observer = store.ObserveAsync(Election, TestCancellation).GetAsyncEnumerator(TestCancellation);
+            Assert.True(await observer.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
             for (var attempt = 0; attempt < 15; attempt++)
             {
-                Assert.Contains("the pooler shares server sessions", await Refused(store), StringComparison.Ordinal);
-                Assert.Empty(await store.ListAsync(Election, Ending));
+                Assert.Contains("the pooler shares server sessions", await GetAcquireErrorAsync(store), StringComparison.Ordinal);
+                Assert.Empty(await store.ListAsync(Election, TestCancellation));
             }
         }
         finally
         {
             await done.CancelAsync();
-            await clients.WaitAsync(Bound);
+            await clients.WaitAsync(WaitTimeout);
         }
     }
 
@@ -86,15 +86,15 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "transaction");
         var options = new ElectionOptions { LeaseDuration = TestLeases.Short, NodeTimeout = TestLeases.Short * 1.5 };
-        await using var node = new Candidate(Election, NewStore(pooler.ConnectionString, behindSessionPooler: true), options);
+        await using var node = new Candidate(Election, CreateStore(pooler.ConnectionString, behindSessionPooler: true), options);
         await node.StartAsync();
-        await Until(() => node is { Members.Count: 1, StoreTrouble: not null }, "the node is listed and refused");
+        await Until(() => node is { Members.Count: 1, StoreError: not null }, "the node is listed and refused");
         var listed = node.Members[0];
         await Until(() => node.Members[0] != listed, "the next heartbeat succeeds");
-        Assert.Contains("the pooler shares server sessions", node.StoreTrouble, StringComparison.Ordinal);
+        Assert.Contains("the pooler shares server sessions", node.StoreError, StringComparison.Ordinal);
 
         await pooler.ReconfigureAsync("session");
-        await Until(() => node is { IsLeader: true, StoreTrouble: null }, "the node leads");
+        await Until(() => node is { IsLeader: true, StoreError: null }, "the node leads");
     }
 
     [Fact]
@@ -103,14 +103,14 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration["ConnectionStrings:db"] = pooler.ConnectionString;
-        builder.AddElection(Election, options => options.Rehearses = false)
+        builder.AddElection(Election, options => options.WarmUp = false)
             .UsePostgres("db", options => (options.BehindSessionPooler, options.Schema) = (true, "Behind Pooler"));
         using var host = builder.Build();
         await host.StartAsync();
         var node = host.GetElection(Election);
         await Until(() => node is { IsLeader: true, Members.Count: 1 }, "the node leads and is listed");
         const string Rows = """SELECT count(*) FROM "Behind Pooler".election_terms JOIN "Behind Pooler".node_records USING (election)""";
-        Assert.Equal(1, await AskAsync<long>(Rows));
+        Assert.Equal(1, await QueryScalarAsync<long>(Rows));
         await host.StopAsync();
     }
 
@@ -118,13 +118,13 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     public async Task A_declared_session_pooler_supports_renewal_and_handover_to_a_waiter()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
-        var lease = TestLeases.Short;
-        var (one, two) = (NewStore(pooler.ConnectionString, true), NewStore(pooler.ConnectionString, true));
-        var grant = await Acquire(one, Stand("node-1", lease));
-        var waiting = Acquire(two, Stand("node-2", lease));
-        using var cadence = new PeriodicTimer(lease / 8, Clock);
-        while (Since(grant.AnchoredAt) < lease * 1.5 && await cadence.WaitForNextTickAsync())
-            Assert.Equal(RenewAnswer.Renewed, await Renew(one, grant, lease));
+        var leaseDuration = TestLeases.Short;
+        var (one, two) = (CreateStore(pooler.ConnectionString, true), CreateStore(pooler.ConnectionString, true));
+        var grant = await Acquire(one, CreateCandidacy("node-1", leaseDuration));
+        var waiting = Acquire(two, CreateCandidacy("node-2", leaseDuration));
+        using var cadence = new PeriodicTimer(leaseDuration / 8, Clock);
+        while (Since(grant.AnchoredAt) < leaseDuration * 1.5 && await cadence.WaitForNextTickAsync())
+            Assert.Equal(RenewAnswer.Renewed, await Renew(one, grant, leaseDuration));
         await UntilWaiting(1);
         Assert.False(waiting.IsCompleted);
         await one.ReleaseAsync(grant.Term, CancellationToken.None);
@@ -135,22 +135,22 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     public async Task Behind_a_session_pooler_an_unrenewed_lease_still_expires()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
-        var lease = TestLeases.Short;
-        var doubted = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var store = NewStore(pooler.ConnectionString, true);
-        var grant = await Acquire(store, Stand("node-1", lease, renewNow: () => doubted.SetResult(Clock.GetTimestamp())));
-        Assert.True(await doubted.Task.WaitAsync(Bound) >= grant.AnchoredAt + lease.ToTicksOf(Clock), "The lease ended within the leader's trust window.");
-        Assert.Equal(RenewAnswer.Lost, await Renew(store, grant, lease));
+        var leaseDuration = TestLeases.Short;
+        var renewRequested = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var store = CreateStore(pooler.ConnectionString, true);
+        var grant = await Acquire(store, CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
+        Assert.True(await renewRequested.Task.WaitAsync(WaitTimeout) >= grant.AnchoredAt + leaseDuration.ToTicksOf(Clock), "The lease ended within the leader's trust window.");
+        Assert.Equal(RenewAnswer.Lost, await Renew(store, grant, leaseDuration));
     }
 
     [Fact]
     public async Task The_lease_is_lost_if_a_different_backend_responds_to_the_heartbeat()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
-        var store = NewStore(pooler.ConnectionString, true);
-        var grant = await Acquire(store, Stand("node-1"));
+        var store = CreateStore(pooler.ConnectionString, true);
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
         await pooler.ReconfigureAsync("transaction");
-        var holder = await AskAsync<int>("SELECT backend_pid FROM election_terms WHERE token = $1", grant.Term.Token);
+        var holder = await QueryScalarAsync<int>("SELECT backend_pid FROM election_terms WHERE token = $1", grant.Term.Token);
         // The next heartbeat returns the backend to the pool, and another client gets it together with the lock.
         await Until(async () =>
         {

@@ -15,7 +15,7 @@ public sealed class PostgresConformance(PostgresServer server) : StoreConformanc
     protected override bool ReclaimsOrphans => false;
 
     /// <summary>How long a candidate yields to a higher-ranked waiter before it tries to acquire the lease.</summary>
-    protected override TimeSpan Turn => TimeSpan.FromMilliseconds(90);
+    protected override TimeSpan ReservationDuration => TimeSpan.FromMilliseconds(90);
 
     public override async ValueTask DisposeAsync()
     {

@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Postgres;
 /// <summary>
 /// Base class for tests of the PostgreSQL store, with helpers that create stores and inspect the server.
 /// </summary>
-public abstract class PostgresFacts(PostgresServer server) : StoreFacts
+public abstract class PostgresFacts(PostgresServer server) : StoreTestBase
 {
     private NpgsqlDataSource? _source;
 
@@ -24,20 +24,20 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
             await _source.DisposeAsync();
     }
 
-    protected PostgresStore NewStore(string? connectionString = null, bool behindSessionPooler = false) =>
-        Keep(new PostgresStore(connectionString ?? Server.ConnectionString, Clock) { BehindSessionPooler = behindSessionPooler });
+    protected PostgresStore CreateStore(string? connectionString = null, bool behindSessionPooler = false) =>
+        DisposeAfterTest(new PostgresStore(connectionString ?? Server.ConnectionString, Clock) { BehindSessionPooler = behindSessionPooler });
 
     internal string Through(TcpProxy proxy) => new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = proxy.Port }.ConnectionString;
 
-    protected static async Task<RenewAnswer> Renew(IElectionStore store, Grant grant, TimeSpan? lease = null) =>
-        await store.RenewAsync(grant.Term, lease ?? LongLease, CancellationToken.None).AsTask().WaitAsync(Bound);
+    protected static async Task<RenewAnswer> Renew(IElectionStore store, Grant grant, TimeSpan? leaseDuration = null) =>
+        await store.RenewAsync(grant.Term, leaseDuration ?? LongLease, CancellationToken.None).AsTask().WaitAsync(WaitTimeout);
 
-    protected async Task<T> AskAsync<T>(string sql, params object[] values)
+    protected async Task<T> QueryScalarAsync<T>(string sql, params object[] values)
     {
         await using var command = Source.CreateCommand(sql);
         foreach (var value in values)
             command.Parameters.Add(new NpgsqlParameter { Value = value });
-        return (T)(await command.ExecuteScalarAsync().WaitAsync(Bound))!;
+        return (T)(await command.ExecuteScalarAsync().WaitAsync(WaitTimeout))!;
     }
 
     /// <summary>
@@ -45,25 +45,25 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
     /// </summary>
     protected async Task<NpgsqlTransaction> LockAsync(string sql)
     {
-        var other = Keep(await Source.OpenConnectionAsync());
+        var other = DisposeAfterTest(await Source.OpenConnectionAsync());
         var transaction = await other.BeginTransactionAsync();
         await using var command = new NpgsqlCommand(sql, other, transaction);
-        await command.ExecuteNonQueryAsync().WaitAsync(Bound);
+        await command.ExecuteNonQueryAsync().WaitAsync(WaitTimeout);
         return transaction;
     }
 
     /// <summary>Asserts that acquiring a lease fails with a one-line message, and returns that message.</summary>
-    protected async Task<string> Refused(PostgresStore store)
+    protected async Task<string> GetAcquireErrorAsync(PostgresStore store)
     {
-        var message = (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("refused")))).Message;
+        var message = (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("refused")))).Message;
         Assert.DoesNotContain('\n', message);
         return message;
     }
 
     protected Task UntilSessionIsGone(string node) => Until(
-        async () => await AskAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = $1", $"AspireElection 0 {node}") == 0, "the node's session has ended");
+        async () => await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = $1", $"AspireElection 0 {node}") == 0, "the node's session has ended");
 
-    protected async Task MakeTablesAsync() => await NewStore().ListAsync(Election, CancellationToken.None);
+    protected async Task CreateTablesAsync() => await CreateStore().ListAsync(Election, CancellationToken.None);
 
     /// <summary>
     /// Counts the live waiters of an election in <c>election_waiters</c>. Parameter 1 is the election.
@@ -75,11 +75,11 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
         """;
 
     /// <summary>Terminates the sessions that hold the lease, as an administrator would.</summary>
-    protected Task<long> TerminateHolderAsync() => AskAsync<long>(
+    protected Task<long> TerminateHolderAsync() => QueryScalarAsync<long>(
         "SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE locktype = 'advisory' AND granted AND (classid::bigint << 32 | objid::bigint) = $1",
-        SeatKey.OfOlder(Election));
+        AdvisoryLockKeys.LegacyKeyFor(Election));
 
-    protected Task<long> CountWaitingAsync() => AskAsync<long>(CountWaitingSql, Election);
+    protected Task<long> CountWaitingAsync() => QueryScalarAsync<long>(CountWaitingSql, Election);
 
     protected Task UntilWaiting(int count) => Until(async () => await CountWaitingAsync() == count, $"{count} candidate(s) are waiting");
 
@@ -89,7 +89,7 @@ public abstract class PostgresFacts(PostgresServer server) : StoreFacts
     /// </summary>
     protected static void AssertPreferred(string node, Grant grant, long freedAt)
     {
-        if (TimingBounds.Enforced || Clock.GetElapsedTime(freedAt, grant.AnchoredAt) < SeatLine.Turn * 0.9)
+        if (TimingBounds.Enforced || Clock.GetElapsedTime(freedAt, grant.AnchoredAt) < LeaseQueue.PrioritySlot * 0.9)
             Assert.Equal(node, grant.Term.Candidate.NodeId);
     }
 

@@ -9,12 +9,12 @@ namespace AspireElection.Stores.Tests.Postgres;
 /// </summary>
 public sealed class RecoveryTests : RecoveryFacts
 {
-    private int _stopped;
+    private int _stoppedPid;
 
     public override async ValueTask DisposeAsync()
     {
-        if (_stopped != 0)
-            Signal.Send(_stopped, Signal.Continue);
+        if (_stoppedPid != 0)
+            Signal.Send(_stoppedPid, Signal.Continue);
         await base.DisposeAsync();
     }
 
@@ -23,16 +23,16 @@ public sealed class RecoveryTests : RecoveryFacts
     [InlineData(false)]
     public async Task After_a_backend_crash_the_next_term_waits_for_the_lease_to_expire(bool released)
     {
-        var (one, before) = await LeadAsync(Lease, released);
+        var (one, before) = await LeadAsync(LeaseDuration, released);
         var start = await Server.QueryAsync("SELECT pg_postmaster_start_time()");
-        var broken = Clock.GetTimestamp();
+        var faultAt = Clock.GetTimestamp();
         var checkpointer = await PidOfAsync("checkpointer");
         Signal.Send(checkpointer, Signal.Kill);
         // Until the postmaster notices the crash, the server keeps running and may grant a released lease immediately.
         await Until(() => IsReplacedAsync(checkpointer), "the server has recovered");
-        await FollowAsync(Server.ConnectionString, before, broken, Lease, immediately: false);
+        await AssertNextTermAsync(Server.ConnectionString, before, faultAt, LeaseDuration, immediately: false);
         Assert.Equal(start, await Server.QueryAsync("SELECT pg_postmaster_start_time()"));
-        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, Lease, CancellationToken.None).AsTask().WaitAsync(Bound));
+        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, LeaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -44,76 +44,76 @@ public sealed class RecoveryTests : RecoveryFacts
     private async Task PromoteAsync(bool released)
     {
         // Create the tables first, so that their rows show when the standby has received the term.
-        await LeadAsync(Lease, released: true);
-        var standby = Keep(await PostgresServer.StandbyOfAsync(Server));
-        var (_, before) = await LeadAsync(Lease, released);
+        await LeadAsync(LeaseDuration, released: true);
+        var standby = DisposeAfterTest(await PostgresServer.StandbyOfAsync(Server));
+        var (_, before) = await LeadAsync(LeaseDuration, released);
         await Until(
             async () => await standby.QueryAsync($"SELECT (released_token = token) = {released} FROM election_terms WHERE token = {before.Token}") is true,
             "the standby has the term");
         // Let the standby run for longer than the lease duration, so that its start time reveals nothing about the last
         // term.
         await Until(
-            async () => await standby.QueryAsync($"SELECT clock_timestamp() - pg_postmaster_start_time() > interval '{Lease.TotalSeconds} s'") is true,
+            async () => await standby.QueryAsync($"SELECT clock_timestamp() - pg_postmaster_start_time() > interval '{LeaseDuration.TotalSeconds} s'") is true,
             "the standby has run for one lease duration");
-        var broken = Clock.GetTimestamp();
+        var faultAt = Clock.GetTimestamp();
         Assert.Equal(true, await standby.QueryAsync("SELECT pg_promote()"));
-        await FollowAsync(standby.ConnectionString, before, broken, Lease, immediately: false);
+        await AssertNextTermAsync(standby.ConnectionString, before, faultAt, LeaseDuration, immediately: false);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true, Traits = ["Run", "all"])]
-    public async Task A_term_that_was_lost_in_a_crash_must_expire_even_if_the_previous_term_was_released(bool byItsHolder)
+    public async Task A_term_that_was_lost_in_a_crash_must_expire_even_if_the_previous_term_was_released(bool isPreviousHolder)
     {
-        var lease = TimeSpan.FromSeconds(5);
-        var (_, before) = await LeadAsync(lease, released: true);
-        await DiskStandsStillAsync();
-        var (_, lost) = await LeadAsync(lease, released: false, durable: false);
-        var broken = Clock.GetTimestamp();
+        var leaseDuration = TimeSpan.FromSeconds(5);
+        var (_, before) = await LeadAsync(leaseDuration, released: true);
+        await FreezeWalWriterAsync();
+        var (_, lost) = await LeadAsync(leaseDuration, released: false, durable: false);
+        var faultAt = Clock.GetTimestamp();
         Server.Kill();
         await Server.RestartAsync(keepData: true);
         Assert.Equal(before.Token, await Server.QueryAsync("SELECT token FROM election_terms"));
-        await FollowAsync(Server.ConnectionString, lost, broken, lease, immediately: false, byItsHolder ? before.Candidate : null);
+        await AssertNextTermAsync(Server.ConnectionString, lost, faultAt, leaseDuration, immediately: false, isPreviousHolder ? before.Candidate : null);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true, Traits = ["Run", "all"])]
-    public async Task A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token(bool notByDefault)
+    public async Task A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token(bool isSynchronousCommitOff)
     {
-        if (notByDefault)
+        if (isSynchronousCommitOff)
             await Server.QueryAsync("DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET synchronous_commit = off', current_database()); END $$");
         var first = await LeadAsync(TimeSpan.FromMinutes(1), released: true);
-        await DiskStandsStillAsync();
-        var flushed = await FlushedAsync();
-        await AcquireOnceBack(NewStore(), () => new Candidacy("another", new CandidateId("node-1", "1"), TimeSpan.FromMinutes(1)));
-        flushed = await GrewAsync(flushed, "a first term");
-        var asLong = await LeadAsync(TimeSpan.FromMinutes(1), released: true, durable: false);
-        Assert.Equal(flushed, await FlushedAsync());
+        await FreezeWalWriterAsync();
+        var flushed = await GetFlushLsnAsync();
+        await AcquireWhenAvailable(CreateStore(), () => new Candidacy("another", new CandidateId("node-1", "1"), TimeSpan.FromMinutes(1)));
+        flushed = await AssertFlushedAsync(flushed, "a first term");
+        var sameDuration = await LeadAsync(TimeSpan.FromMinutes(1), released: true, durable: false);
+        Assert.Equal(flushed, await GetFlushLsnAsync());
         var longer = await LeadAsync(TimeSpan.FromMinutes(2), released: false, durable: false);
-        flushed = await GrewAsync(flushed, "a term with a longer lease duration");
+        flushed = await AssertFlushedAsync(flushed, "a term with a longer lease duration");
         Assert.Equal(RenewAnswer.Renewed, await longer.Store.RenewAsync(longer.Term, TimeSpan.FromMinutes(3), CancellationToken.None));
-        flushed = await GrewAsync(flushed, "an extended lease duration");
+        flushed = await AssertFlushedAsync(flushed, "an extended lease duration");
         await longer.Store.ReleaseAsync(longer.Term, CancellationToken.None);
-        Assert.Equal(flushed, await FlushedAsync());
-        var ahead = Stand("node-1", TimeSpan.FromMinutes(1));
+        Assert.Equal(flushed, await GetFlushLsnAsync());
+        var ahead = CreateCandidacy("node-1", TimeSpan.FromMinutes(1));
         ahead.SawToken(longer.Term.Token + 1_000_000_000_000);
-        await AcquireOnceBack(NewStore(), () => ahead);
-        await GrewAsync(flushed, "a token that is ahead of the server's time");
-        Assert.True(asLong.Term.Token > first.Term.Token);
+        await AcquireWhenAvailable(CreateStore(), () => ahead);
+        await AssertFlushedAsync(flushed, "a token that is ahead of the server's time");
+        Assert.True(sameDuration.Term.Token > first.Term.Token);
     }
 
     /// <summary>
     /// Stops the WAL writer process, which flushes asynchronous commits, so that a crash loses all of them.
     /// </summary>
-    private async Task DiskStandsStillAsync() => Signal.Send(_stopped = await PidOfAsync("walwriter"), Signal.Stop);
+    private async Task FreezeWalWriterAsync() => Signal.Send(_stoppedPid = await PidOfAsync("walwriter"), Signal.Stop);
 
-    private async Task<string> FlushedAsync() => (string)(await Server.QueryAsync("SELECT pg_current_wal_flush_lsn()::text"))!;
+    private async Task<string> GetFlushLsnAsync() => (string)(await Server.QueryAsync("SELECT pg_current_wal_flush_lsn()::text"))!;
 
-    private async Task<string> GrewAsync(string before, string what)
+    private async Task<string> AssertFlushedAsync(string before, string description)
     {
-        var now = await FlushedAsync();
-        Assert.False(before == now, $"The commit of {what} was not flushed to disk.");
+        var now = await GetFlushLsnAsync();
+        Assert.False(before == now, $"The commit of {description} was not flushed to disk.");
         return now;
     }
 

@@ -14,13 +14,13 @@ public sealed class RestartTests : RecoveryFacts
     {
         var immediately = released && !killed;
         // If no wait is expected, the lease duration is far longer than a recovery takes.
-        var lease = immediately ? LongLease : Lease;
-        var (one, before) = await LeadAsync(lease, released);
-        var broken = Clock.GetTimestamp();
+        var leaseDuration = immediately ? LongLease : LeaseDuration;
+        var (one, before) = await LeadAsync(leaseDuration, released);
+        var faultAt = Clock.GetTimestamp();
         if (killed)
             Server.Kill();
         await Server.RestartAsync(keepData: true);
-        await FollowAsync(Server.ConnectionString, before, broken, lease, immediately);
-        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, lease, CancellationToken.None).AsTask().WaitAsync(Bound));
+        await AssertNextTermAsync(Server.ConnectionString, before, faultAt, leaseDuration, immediately);
+        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, leaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
     }
 }

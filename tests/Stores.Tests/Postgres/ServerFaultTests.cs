@@ -3,26 +3,26 @@ using AspireElection.Stores.Postgres;
 namespace AspireElection.Stores.Tests.Postgres;
 
 /// <summary>Tests a server that is unresponsive, is a standby, or has lost its synchronous standby.</summary>
-public sealed class ServerFaultTests : HarmedServerFacts
+public sealed class ServerFaultTests : DedicatedServerFacts
 {
     [Fact]
     public async Task Canceling_a_renewal_while_the_server_is_unresponsive_does_not_end_the_session()
     {
-        var store = NewStore();
-        var lease = TimeSpan.FromSeconds(30);
-        var grant = await AcquireAsync(store, lease);
+        var store = CreateStore();
+        var leaseDuration = TimeSpan.FromSeconds(30);
+        var grant = await AcquireAsync(store, leaseDuration);
         Server.Freeze();
         for (var attempt = 0; attempt < 2; attempt++)
         {
             using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(200), Clock);
             var before = Clock.GetTimestamp();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(
-                () => store.RenewAsync(grant.Term, lease, limit.Token).AsTask().WaitAsync(Bound));
+                () => store.RenewAsync(grant.Term, leaseDuration, limit.Token).AsTask().WaitAsync(WaitTimeout));
             TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(before), "Canceling the renewal");
         }
 
         Server.Continue();
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, lease, CancellationToken.None).AsTask().WaitAsync(Bound));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, leaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
     }
 
     [Theory]
@@ -30,14 +30,14 @@ public sealed class ServerFaultTests : HarmedServerFacts
     [InlineData(true)]
     public async Task A_store_can_be_disposed_while_an_observer_waits_for_an_unresponsive_server(bool tablesAreKnown)
     {
-        var store = NewStore(Server.ConnectionString + ";Timeout=300;Command Timeout=0;Pooling=false");
+        var store = CreateStore(Server.ConnectionString + ";Timeout=300;Command Timeout=0;Pooling=false");
         if (tablesAreKnown)
             await store.ListAsync(Election, CancellationToken.None);
         Server.Freeze();
-        await using var seat = store.ObserveAsync(Election, CancellationToken.None).GetAsyncEnumerator();
-        var looking = seat.MoveNextAsync().AsTask();
-        await store.DisposeAsync().AsTask().WaitAsync(Bound);
-        await Assert.ThrowsAnyAsync<Exception>(() => looking.WaitAsync(Bound));
+        await using var observer = store.ObserveAsync(Election, CancellationToken.None).GetAsyncEnumerator();
+        var firstRead = observer.MoveNextAsync().AsTask();
+        await store.DisposeAsync().AsTask().WaitAsync(WaitTimeout);
+        await Assert.ThrowsAnyAsync<Exception>(() => firstRead.WaitAsync(WaitTimeout));
         Server.Continue();
     }
 
@@ -45,11 +45,11 @@ public sealed class ServerFaultTests : HarmedServerFacts
     public async Task A_standby_is_refused()
     {
         // Create the tables first, so that being a standby is the server's only problem.
-        await NewStore().ReleaseAsync((await AcquireAsync(NewStore(), Bound)).Term, CancellationToken.None);
+        await CreateStore().ReleaseAsync((await AcquireAsync(CreateStore(), WaitTimeout)).Term, CancellationToken.None);
         await Server.StopAsync();
         await File.WriteAllTextAsync(Path.Combine(Server.Folder, "data", "standby.signal"), string.Empty);
         await Server.StartAsync();
-        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => AcquireAsync(NewStore(), Bound));
+        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => AcquireAsync(CreateStore(), WaitTimeout));
         Assert.Contains("it is a standby", refused.Message, StringComparison.Ordinal);
     }
 
@@ -58,12 +58,12 @@ public sealed class ServerFaultTests : HarmedServerFacts
     {
         await Server.QueryAsync("ALTER SYSTEM SET synchronous_standby_names = 'away'");
         await Server.QueryAsync("SELECT pg_reload_conf()");
-        var store = NewStore(Server.ConnectionString + ";Command Timeout=4");
-        var grant = await AcquireAsync(store, Bound);
+        var store = CreateStore(Server.ConnectionString + ";Command Timeout=4");
+        var grant = await AcquireAsync(store, WaitTimeout);
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => store.WriteAsync(grant.Term, "key", "value", CancellationToken.None).AsTask().WaitAsync(Bound));
+            () => store.WriteAsync(grant.Term, "key", "value", CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
         Assert.Contains("waits for a synchronous standby that is unavailable", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, Bound, CancellationToken.None).AsTask().WaitAsync(Bound));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, WaitTimeout, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
         await Server.QueryAsync("ALTER SYSTEM RESET synchronous_standby_names");
         await Server.QueryAsync("SELECT pg_reload_conf()");
     }
@@ -72,7 +72,7 @@ public sealed class ServerFaultTests : HarmedServerFacts
     public async Task A_closed_session_with_a_temporary_table_releases_its_lock_without_the_synchronous_standby()
     {
         // A user who cannot create the missing waiters table gets a temporary one.
-        await AcquireOnceBack(NewStore(), () => Stand("owner", election: "another"));
+        await AcquireWhenAvailable(CreateStore(), () => CreateCandidacy("owner", election: "another"));
         await Server.QueryAsync("""
             DROP TABLE election_waiters; CREATE ROLE limited LOGIN PASSWORD 'secret';
             GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO limited
@@ -82,10 +82,10 @@ public sealed class ServerFaultTests : HarmedServerFacts
         await Server.QueryAsync("SELECT pg_reload_conf()");
         try
         {
-            var first = NewStore(limited);
-            await Acquire(first, Stand("node-1"));
+            var first = CreateStore(limited);
+            await Acquire(first, CreateCandidacy("node-1"));
             await first.DisposeAsync();
-            await Acquire(NewStore(limited), Stand("node-2"));
+            await Acquire(CreateStore(limited), CreateCandidacy("node-2"));
         }
         finally
         {
@@ -94,5 +94,5 @@ public sealed class ServerFaultTests : HarmedServerFacts
         }
     }
 
-    private Task<Grant> AcquireAsync(PostgresStore store, TimeSpan lease) => AcquireOnceBack(store, () => Stand("node-1", lease), "broke");
+    private Task<Grant> AcquireAsync(PostgresStore store, TimeSpan leaseDuration) => AcquireWhenAvailable(store, () => CreateCandidacy("node-1", leaseDuration), "broke");
 }

@@ -5,17 +5,17 @@ using Npgsql;
 namespace AspireElection.Stores.Tests.Postgres;
 
 /// <summary>Tests a connection string that lists a primary and a standby.</summary>
-public sealed class SeveralHostsTests : HarmedServerFacts
+public sealed class SeveralHostsTests : DedicatedServerFacts
 {
-    private static readonly TimeSpan s_lease = TestLeases.Short;
+    private static readonly TimeSpan s_leaseDuration = TestLeases.Short;
 
     [Theory]
     [InlineData(true)]
     [InlineData(false, Traits = ["Run", "all"])]
     public async Task A_node_leads_on_the_promoted_standby_while_the_old_primary_is_unresponsive(bool isFollower)
     {
-        await Acquire(NewStore(), Stand("earlier", s_lease, election: "earlier"));
-        var standby = Keep(await PostgresServer.StandbyOfAsync(Server));
+        await Acquire(CreateStore(), CreateCandidacy("earlier", s_leaseDuration, election: "earlier"));
+        var standby = DisposeAfterTest(await PostgresServer.StandbyOfAsync(Server));
         // Npgsql's own timeouts are too long to help. The standby comes first, and only the data source knows the
         // target.
         var hosts = new NpgsqlConnectionStringBuilder(Server.ConnectionString)
@@ -24,9 +24,9 @@ public sealed class SeveralHostsTests : HarmedServerFacts
             Timeout = 120,
             CommandTimeout = 120,
         };
-        var source = Keep(new NpgsqlDataSourceBuilder(hosts.ConnectionString).BuildMultiHost());
-        var store = Keep(new PostgresStore(source.WithTargetSession(TargetSessionAttributes.Primary), Clock));
-        var leader = await StartAsync(isFollower ? NewStore() : store, "node-1");
+        var source = DisposeAfterTest(new NpgsqlDataSourceBuilder(hosts.ConnectionString).BuildMultiHost());
+        var store = DisposeAfterTest(new PostgresStore(source.WithTargetSession(TargetSessionAttributes.Primary), Clock));
+        var leader = await StartAsync(isFollower ? CreateStore() : store, "node-1");
         await Until(() => leader is { IsLeader: true, Members.Count: > 0 }, "node-1 leads");
         var node = isFollower ? await StartAsync(store, "node-2") : leader;
         await UntilWaiting(isFollower ? 1 : 0);
@@ -40,25 +40,25 @@ public sealed class SeveralHostsTests : HarmedServerFacts
         await Wait.UntilAsync(() => node.Leadership?.Token > before, "a new term begins", within: TimeSpan.FromSeconds(40));
         var took = Since(promoted);
         TestContext.Current.TestOutputHelper?.WriteLine($"A new term began {took.TotalSeconds:0.0} s after the promotion.");
-        TimingBounds.AssertAtMost(s_lease * 2, took, "The failover");
+        TimingBounds.AssertAtMost(s_leaseDuration * 2, took, "The failover");
         Assert.False(isFollower && leader.IsLeader);
-        await store.WriteAsync(node.Leadership!.Term, "key", "value", Ending).AsTask().WaitAsync(Bound);
+        await store.WriteAsync(node.Leadership!.Term, "key", "value", TestCancellation).AsTask().WaitAsync(WaitTimeout);
         Assert.Equal("value", await standby.QueryAsync("SELECT value FROM election_ledger WHERE key = 'key'"));
 
         // The old primary resumes without being demoted, and a new process lists it first.
         Server.Continue();
-        var later = NewStore($"{Server.ConnectionString};Host=127.0.0.1:{Server.Port},127.0.0.1:{standby.Port}");
-        Assert.Equal("value", (await later.ReadAsync(Election, "key", Ending))["key"]);
+        var later = CreateStore($"{Server.ConnectionString};Host=127.0.0.1:{Server.Port},127.0.0.1:{standby.Port}");
+        Assert.Equal("value", (await later.ReadAsync(Election, "key", TestCancellation))["key"]);
     }
 
     [Fact, FullTier]
     public async Task A_primary_that_was_made_read_only_is_skipped()
     {
-        var standby = Keep(await PostgresServer.StandbyOfAsync(Server));
+        var standby = DisposeAfterTest(await PostgresServer.StandbyOfAsync(Server));
         await standby.QueryAsync("SELECT pg_promote()");
         await Server.QueryAsync("ALTER SYSTEM SET default_transaction_read_only = on");
         await Server.RestartAsync(keepData: true);
-        await Acquire(NewStore($"{Server.ConnectionString};Host=127.0.0.1:{Server.Port},127.0.0.1:{standby.Port}"), Stand("node-1"));
+        await Acquire(CreateStore($"{Server.ConnectionString};Host=127.0.0.1:{Server.Port},127.0.0.1:{standby.Port}"), CreateCandidacy("node-1"));
         Assert.Equal("node-1", await standby.QueryAsync("SELECT node_id FROM election_terms"));
     }
 
@@ -71,7 +71,7 @@ public sealed class SeveralHostsTests : HarmedServerFacts
             Host = $"127.0.0.1:{absent.Port},127.0.0.1:{Server.Port}",
             Password = "wrong-secret",
         };
-        var message = await Refused(NewStore(hosts.ConnectionString));
+        var message = await GetAcquireErrorAsync(CreateStore(hosts.ConnectionString));
         Assert.Contains($"[127.0.0.1:{absent.Port}] not reached (", message, StringComparison.Ordinal);
         Assert.Contains($"[127.0.0.1:{Server.Port}] password authentication failed", message, StringComparison.Ordinal);
         Assert.DoesNotContain("wrong-secret", message, StringComparison.Ordinal);
@@ -79,7 +79,7 @@ public sealed class SeveralHostsTests : HarmedServerFacts
 
     private async Task<Candidate> StartAsync(PostgresStore store, string id)
     {
-        var node = Keep(new Candidate(Election, store, new ElectionOptions { NodeId = id, LeaseDuration = s_lease }));
+        var node = DisposeAfterTest(new Candidate(Election, store, new ElectionOptions { NodeId = id, LeaseDuration = s_leaseDuration }));
         await node.StartAsync();
         return node;
     }

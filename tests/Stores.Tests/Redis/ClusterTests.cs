@@ -12,30 +12,30 @@ public sealed class ClusterTests : IAsyncLifetime
     private const int Slots = 16384;
     private const int Elections = 12;
 
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Handover = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxHandoverTime = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Longer than <see cref="Bound"/>, so that a candidate that waits for the lease to expire fails the test.
+    /// Longer than <see cref="TestTimeout"/>, so that a candidate that waits for the lease to expire fails the test.
     /// </summary>
-    private static readonly TimeSpan Lease = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromMinutes(1);
 
     private readonly List<RedisServer> _servers = [];
 
-    private string Settings => $"{string.Join(",", _servers.Select(s => $"127.0.0.1:{s.Port}"))},password={_servers[0].Password},allowAdmin=true";
+    private string ConnectionString => $"{string.Join(",", _servers.Select(s => $"127.0.0.1:{s.Port}"))},password={_servers[0].Password},allowAdmin=true";
 
     public async ValueTask InitializeAsync()
     {
         var password = string.Empty;
         for (var i = 0; i < 3; i++)
         {
-            var server = RedisServer.OfCluster(password);
+            var server = RedisServer.CreateClusterNode(password);
             password = server.Password;
             _servers.Add(server);
             await server.StartAsync();
         }
 
-        await MeetAsync();
+        await FormClusterAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -47,8 +47,8 @@ public sealed class ClusterTests : IAsyncLifetime
     [Fact]
     public async Task A_release_notifies_the_waiter_in_every_slot_and_also_publishes_on_the_unrouted_channel()
     {
-        using var one = await ConnectionMultiplexer.ConnectAsync(Settings);
-        using var two = await ConnectionMultiplexer.ConnectAsync(Settings);
+        using var one = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
+        using var two = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
         await using var first = new RedisStore(one, BootClock.Instance);
         await using var second = new RedisStore(two, BootClock.Instance);
         var plain = 0;
@@ -56,13 +56,13 @@ public sealed class ClusterTests : IAsyncLifetime
         for (var i = 0; i < Elections; i++)
         {
             var election = $"cluster-{i}";
-            var held = await first.AcquireAsync(Stand(election, "node-1"), CancellationToken.None).AsTask().WaitAsync(Bound);
-            var waiting = second.AcquireAsync(Stand(election, "node-2"), CancellationToken.None).AsTask();
+            var held = await first.AcquireAsync(CreateCandidacy(election, "node-1"), CancellationToken.None).AsTask().WaitAsync(TestTimeout);
+            var waiting = second.AcquireAsync(CreateCandidacy(election, "node-2"), CancellationToken.None).AsTask();
             await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{election}}}:line") == 1, "the follower is in the queue");
             var released = BootClock.Instance.GetTimestamp();
             await first.ReleaseAsync(held.Term, CancellationToken.None);
-            var next = await waiting.WaitAsync(Bound);
-            TimingBounds.AssertAtMost(Handover, BootClock.Instance.GetElapsedTime(released), $"The handover of {election}");
+            var next = await waiting.WaitAsync(TestTimeout);
+            TimingBounds.AssertAtMost(MaxHandoverTime, BootClock.Instance.GetElapsedTime(released), $"The handover of {election}");
             await second.ReleaseAsync(next.Term, CancellationToken.None);
         }
 
@@ -73,43 +73,43 @@ public sealed class ClusterTests : IAsyncLifetime
     [Fact, FullTier]
     public async Task A_handover_with_a_channel_prefix_needs_only_the_channel_in_the_slot_of_the_election()
     {
-        using var admin = await ConnectionMultiplexer.ConnectAsync(Settings);
+        using var admin = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
         foreach (var server in admin.GetServers())
             await server.ExecuteAsync("ACL", "SETUSER", "default", "-publish", "(+publish &app:*{*)");
-        using var client = await ConnectionMultiplexer.ConnectAsync(Settings + ",channelPrefix=app:");
+        using var client = await ConnectionMultiplexer.ConnectAsync(ConnectionString + ",channelPrefix=app:");
         await using var store = new RedisStore(client, BootClock.Instance);
         for (var i = 0; i < Elections; i++)
         {
             var election = $"cluster-{i}";
-            var held = await store.AcquireAsync(Stand(election, "node-1"), default).AsTask().WaitAsync(Bound);
-            var waiting = store.AcquireAsync(Stand(election, "node-2"), default).AsTask();
+            var held = await store.AcquireAsync(CreateCandidacy(election, "node-1"), default).AsTask().WaitAsync(TestTimeout);
+            var waiting = store.AcquireAsync(CreateCandidacy(election, "node-2"), default).AsTask();
             await Wait.UntilAsync(
                 async () => await admin.GetDatabase().SortedSetLengthAsync($"election:{{{election}}}:line") == 1,
                 "the follower waits");
             await store.ReleaseAsync(held.Term, default);
-            await waiting.WaitAsync(Bound);
+            await waiting.WaitAsync(TestTimeout);
         }
     }
 
     [Fact]
     public async Task A_disconnected_leader_is_replaced_whichever_server_holds_its_lease()
     {
-        using var two = await ConnectionMultiplexer.ConnectAsync(Settings);
+        using var two = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
         await using var second = new RedisStore(two, BootClock.Instance);
         for (var i = 0; i < 3; i++)
         {
             var election = $"connected-{i}";
-            using var one = await ConnectionMultiplexer.ConnectAsync(Settings);
+            using var one = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
             var first = new RedisStore(one, BootClock.Instance);
-            var held = await first.AcquireAsync(Connected("node-1"), CancellationToken.None).AsTask().WaitAsync(Bound);
+            var held = await first.AcquireAsync(Connected("node-1"), CancellationToken.None).AsTask().WaitAsync(TestTimeout);
             var waiting = second.AcquireAsync(Connected("node-2"), CancellationToken.None).AsTask();
             await two.UntilSeenConnectedAsync(election, held.Term.Token);
             var closed = BootClock.Instance.GetTimestamp();
             await first.DisposeAsync();
-            await waiting.WaitAsync(Bound);
-            TimingBounds.AssertAtMost(Handover, BootClock.Instance.GetElapsedTime(closed), $"The failover of {election}");
+            await waiting.WaitAsync(TestTimeout);
+            TimingBounds.AssertAtMost(MaxHandoverTime, BootClock.Instance.GetElapsedTime(closed), $"The failover of {election}");
 
-            Candidacy Connected(string node) => new(election, new CandidateId(node, "1"), Lease) { ReplacesDisconnected = true };
+            Candidacy Connected(string node) => new(election, new CandidateId(node, "1"), LeaseDuration) { FailoverOnDisconnect = true };
         }
     }
 
@@ -117,19 +117,19 @@ public sealed class ClusterTests : IAsyncLifetime
     public async Task A_term_and_its_handover_survive_a_slot_migration_and_a_primary_failover()
     {
         const string Election = "moving";
-        using var one = await ConnectionMultiplexer.ConnectAsync(Settings);
-        using var two = await ConnectionMultiplexer.ConnectAsync(Settings);
+        using var one = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
+        using var two = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
         await using var first = new RedisStore(one, BootClock.Instance);
         await using var second = new RedisStore(two, BootClock.Instance);
-        var lease = TimeSpan.FromSeconds(25);
-        var held = (await first.AcquireAsync(Stand(Election, "node-1", lease), CancellationToken.None).AsTask().WaitAsync(Bound)).Term;
+        var leaseDuration = TimeSpan.FromSeconds(25);
+        var held = (await first.AcquireAsync(CreateCandidacy(Election, "node-1", leaseDuration), CancellationToken.None).AsTask().WaitAsync(TestTimeout)).Term;
         var waiting = CampaignAsync();
         await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{Election}}}:line") == 1, "the follower is in the queue");
 
         var slot = one.GetHashSlot($"{{{Election}}}");
         var from = _servers[slot * 3 / Slots];
         var to = _servers.First(s => s != from);
-        await MoveAsync(slot, from, to);
+        await MigrateSlotAsync(slot, from, to);
         Assert.Equal(RenewAnswer.Renewed, await RenewAsync());
         Assert.False(waiting.IsCompleted);
 
@@ -138,7 +138,7 @@ public sealed class ClusterTests : IAsyncLifetime
         foreach (var server in _servers)
         {
             using var client = await ConnectAsync(server);
-            await client.GetServers()[0].UntilSaysAsync("slave", "CLUSTER", "NODES");
+            await client.GetServers()[0].UntilResponseContainsAsync("slave", "CLUSTER", "NODES");
         }
 
         to.Kill();
@@ -151,8 +151,8 @@ public sealed class ClusterTests : IAsyncLifetime
 
         async Task<Grant> CampaignAsync()
         {
-            using var limit = new CancellationTokenSource(Bound * 3);
-            var candidacy = Stand(Election, "node-2", lease);
+            using var limit = new CancellationTokenSource(TestTimeout * 3);
+            var candidacy = CreateCandidacy(Election, "node-2", leaseDuration);
             while (true)
             {
                 try
@@ -170,25 +170,25 @@ public sealed class ClusterTests : IAsyncLifetime
         async Task<RenewAnswer> RenewAsync()
         {
             // Each client discovers the slot's new server independently.
-            var answer = default(RenewAnswer);
+            var result = default(RenewAnswer);
             await Wait.UntilAsync(async () =>
             {
                 try
                 {
-                    answer = await first.RenewAsync(held, lease, CancellationToken.None);
+                    result = await first.RenewAsync(held, leaseDuration, CancellationToken.None);
                     return true;
                 }
                 catch (StoreUnavailableException)
                 {
                     return false;
                 }
-            }, "the server responds to the renewal", within: lease);
-            return answer;
+            }, "the server responds to the renewal", within: leaseDuration);
+            return result;
         }
     }
 
     /// <summary>Migrates a slot with the same steps as Redis's own cluster tool.</summary>
-    private async Task MoveAsync(int slot, RedisServer from, RedisServer to)
+    private async Task MigrateSlotAsync(int slot, RedisServer from, RedisServer to)
     {
         using var source = await ConnectAsync(from);
         using var target = await ConnectAsync(to);
@@ -207,7 +207,7 @@ public sealed class ClusterTests : IAsyncLifetime
 
     private static async Task<RedisServer> ReplicaOfAsync(RedisServer primary)
     {
-        var replica = RedisServer.OfCluster(primary.Password);
+        var replica = RedisServer.CreateClusterNode(primary.Password);
         await replica.StartAsync();
         using var client = await ConnectAsync(replica);
         using var other = await ConnectAsync(primary);
@@ -216,17 +216,17 @@ public sealed class ClusterTests : IAsyncLifetime
         await other.GetServers()[0].ExecuteAsync("CONFIG", "SET", "repl-diskless-sync-delay", 0);
         await server.ExecuteAsync("CLUSTER", "MEET", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture), primary.BusPort);
         var id = await other.GetServers()[0].TextAsync("CLUSTER", "MYID");
-        await server.UntilSaysAsync(id, "CLUSTER", "NODES");
+        await server.UntilResponseContainsAsync(id, "CLUSTER", "NODES");
         await server.ExecuteAsync("CLUSTER", "REPLICATE", id);
-        await server.UntilSaysAsync("master_link_status:up", "INFO", "replication");
+        await server.UntilResponseContainsAsync("master_link_status:up", "INFO", "replication");
         return replica;
     }
 
     private static Task<ConnectionMultiplexer> ConnectAsync(RedisServer server) => ConnectionMultiplexer.ConnectAsync(server.AdminConnectionString);
 
-    private static Candidacy Stand(string election, string node, TimeSpan? lease = null) => new(election, new CandidateId(node, "1"), lease ?? Lease);
+    private static Candidacy CreateCandidacy(string election, string node, TimeSpan? leaseDuration = null) => new(election, new CandidateId(node, "1"), leaseDuration ?? LeaseDuration);
 
-    private async Task MeetAsync()
+    private async Task FormClusterAsync()
     {
         for (var i = 0; i < _servers.Count; i++)
         {
@@ -241,7 +241,7 @@ public sealed class ClusterTests : IAsyncLifetime
         foreach (var one in _servers)
         {
             using var client = await ConnectAsync(one);
-            await client.GetServers()[0].UntilSaysAsync("cluster_state:ok", "CLUSTER", "INFO");
+            await client.GetServers()[0].UntilResponseContainsAsync("cluster_state:ok", "CLUSTER", "INFO");
         }
     }
 }

@@ -20,8 +20,8 @@ public sealed class CompatibleServerTests : RespServerTests
         await garnet.StartAsync();
 
         const string Reason = "does not run scripts atomically";
-        await Until(async () => (await RefusalAsync(store)).Contains(Reason, StringComparison.Ordinal), Reason);
-        Assert.EndsWith(GarnetServer.Atomic, await RefusalAsync(store), StringComparison.Ordinal);
+        await Until(async () => (await AcquireErrorAsync(store)).Contains(Reason, StringComparison.Ordinal), Reason);
+        Assert.EndsWith(GarnetServer.Atomic, await AcquireErrorAsync(store), StringComparison.Ordinal);
         Assert.StartsWith(":0", await garnet.SendAsync($"EXISTS {Key("seat")}"), StringComparison.Ordinal);
     }
 
@@ -30,28 +30,28 @@ public sealed class CompatibleServerTests : RespServerTests
     {
         var garnet = await StartAsync(new GarnetServer { Flags = "" });
 
-        var error = await RefusalAsync(await StoreAsync(garnet.Address));
+        var error = await AcquireErrorAsync(await StoreAsync(garnet.Address));
 
         Assert.Contains("Lua scripting support disabled", error, StringComparison.Ordinal);
         Assert.EndsWith(GarnetServer.Atomic, error, StringComparison.Ordinal);
     }
 
-    private async Task<string> RefusalAsync(IElectionStore store) =>
-        (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, Stand("node-3")))).Message;
+    private async Task<string> AcquireErrorAsync(IElectionStore store) =>
+        (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-3")))).Message;
 
     private async Task<IElectionStore> ElectAndHandOverAsync(RespServer server)
     {
         var store = await StoreAsync(server.Address);
-        var first = await Acquire(store, Stand("node-1"));
-        var waiting = Campaign(await StoreAsync(server.Address), Stand("node-2"));
+        var first = await Acquire(store, CreateCandidacy("node-1"));
+        var waiting = Campaign(await StoreAsync(server.Address), CreateCandidacy("node-2"));
         await UntilQueuedAsync(server);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(first.Term, LongLease, Ending));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(first.Term, LongLease, TestCancellation));
         Assert.False(waiting.IsCompleted);
 
-        await store.ReleaseAsync(first.Term, Ending);
+        await store.ReleaseAsync(first.Term, TestCancellation);
 
-        Assert.True((await waiting.WaitAsync(Bound)).Term.Token > first.Term.Token);
-        await Assert.ThrowsAsync<StaleTermException>(() => store.WriteAsync(first.Term, "k", "v", Ending).AsTask());
+        Assert.True((await waiting.WaitAsync(WaitTimeout)).Term.Token > first.Term.Token);
+        await Assert.ThrowsAsync<StaleTermException>(() => store.WriteAsync(first.Term, "k", "v", TestCancellation).AsTask());
         return store;
     }
 }

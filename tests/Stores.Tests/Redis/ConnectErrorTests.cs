@@ -52,7 +52,7 @@ public sealed class ConnectErrorTests(RedisServer server) : RedisTests(server)
         var calls = new RedisCalls(await ConnectAsync(), Clock);
 
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => calls.AskAsync(target => target.ExecuteAsync("NONSENSE", "a-secret"), Ending).AsTask());
+            () => calls.ExecuteAsync(target => target.ExecuteAsync("NONSENSE", "a-secret"), TestCancellation).AsTask());
 
         Assert.Contains("ERR unknown command", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("a-secret", error.Message, StringComparison.Ordinal);
@@ -63,15 +63,15 @@ public sealed class ConnectErrorTests(RedisServer server) : RedisTests(server)
         connectionString += ",connectTimeout=1000,connectRetry=1";
         await using var client = new NamedClient(connectionString);
         IConnectionMultiplexer Connect() =>
-            named ? client.Connect() : Keep(ConnectionMultiplexer.Connect(connectionString));
-        await using var store = new LateRedisStore(Connect, connection => new RedisStore(connection), 0);
+            named ? client.Connect() : DisposeAfterTest(ConnectionMultiplexer.Connect(connectionString));
+        await using var store = new LazyRedisStore(Connect, connection => new RedisStore(connection), 0);
         var message = "";
         // On a busy machine the client can time out before it learns the reason.
         await Wait.UntilAsync(
             async () =>
             {
                 var error = await Assert.ThrowsAsync<StoreUnavailableException>(
-                    () => Acquire(store, Stand("node-1", TimeSpan.FromSeconds(3))));
+                    () => Acquire(store, CreateCandidacy("node-1", TimeSpan.FromSeconds(3))));
                 Assert.DoesNotContain(WrongPassword, error.ToString(), StringComparison.Ordinal);
                 message = error.Message;
                 return expected.All(text => message.Contains(text, StringComparison.Ordinal));

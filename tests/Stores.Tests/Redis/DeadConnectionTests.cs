@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Tests.Redis;
 /// <summary>Connections of the application's client that stay open and deliver nothing.</summary>
 public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
 {
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(2);
 
     [Theory]
     [InlineData("", 1000, 5000)]
@@ -15,14 +15,14 @@ public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
     public async Task Only_a_default_timeout_is_lowered_and_only_while_the_server_is_unresponsive(
         string setting, int unresponsive, int afterwards)
     {
-        var proxy = Keep(new TcpProxy(Server.Port));
+        var proxy = DisposeAfterTest(new TcpProxy(Server.Port));
         var options = ConfigurationOptions.Parse($"127.0.0.1:{proxy.Port},password={Server.Password}{setting}");
         await using var connection = await ConnectionMultiplexer.ConnectAsync(options);
         var store = Store(connection);
-        var term = (await AcquireOnceBack(store, () => Stand("node-1", Lease))).Term;
+        var term = (await AcquireWhenAvailable(store, () => CreateCandidacy("node-1", LeaseDuration))).Term;
 
         proxy.BlackHole();
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.RenewAsync(term, Lease, Ending).AsTask());
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.RenewAsync(term, LeaseDuration, TestCancellation).AsTask());
         Assert.Equal(unresponsive, options.AsyncTimeout);
 
         proxy.Heal();
@@ -34,17 +34,17 @@ public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
     [Fact, FullTier]
     public async Task A_node_leads_again_long_before_the_default_timeout_replaces_its_connections()
     {
-        var proxy = Keep(new TcpProxy(Server.Port));
+        var proxy = DisposeAfterTest(new TcpProxy(Server.Port));
         var store = await StoreAsync($"127.0.0.1:{proxy.Port},password={Server.Password}");
-        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = Lease };
+        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = LeaseDuration };
         await using var candidate = new Candidate(Election, store, options);
-        var first = await candidate.UntilLeadingAsync().WaitAsync(Bound);
+        var first = await candidate.UntilLeadingAsync().WaitAsync(WaitTimeout);
         var started = Clock.GetTimestamp();
 
         proxy.LeaveNodeHalfOpen();
 
         await Until(() => first.EndedBecause is not null, "the leader steps down");
-        await candidate.UntilLeadingAsync().WaitAsync(Bound * 3);
+        await candidate.UntilLeadingAsync().WaitAsync(WaitTimeout * 3);
         var elapsed = Clock.GetElapsedTime(started);
         TestContext.Current.TestOutputHelper?.WriteLine($"Led again after {elapsed.TotalSeconds:0.0} s");
         Assert.InRange(elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(15));

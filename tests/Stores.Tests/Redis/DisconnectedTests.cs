@@ -12,7 +12,7 @@ namespace AspireElection.Stores.Tests.Redis;
 /// </summary>
 public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper output) : RedisTests(server)
 {
-    private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_leaseDuration = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Process exit detection is off, as on another machine. The lease outlasts the timeout, so only the closed
@@ -22,11 +22,11 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     public async Task A_killed_leader_is_replaced_long_before_its_lease_expires()
     {
         await using var workers = new WorkerProcesses();
-        var dead = await StartLeaderAndFollowerAsync(workers, s_lease);
+        var dead = await StartLeaderAndFollowerAsync(workers, s_leaseDuration);
 
         var watch = Stopwatch.StartNew();
         Signal.Send(workers[dead.Worker].Id, Signal.Kill);
-        await UntilReplacedAsync(dead.Token, workers, Bound);
+        await UntilReplacedAsync(dead.Token, workers, WaitTimeout);
 
         output.WriteLine($"{watch.Elapsed.TotalMilliseconds:0} ms");
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1), watch.Elapsed, "The failover after a kill");
@@ -35,14 +35,14 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     [Fact, FullTier]
     public async Task A_frozen_leader_is_replaced_only_after_its_lease_expires()
     {
-        var lease = TimeSpan.FromSeconds(10);
+        var leaseDuration = TimeSpan.FromSeconds(10);
         await using var workers = new WorkerProcesses();
-        var frozen = await StartLeaderAndFollowerAsync(workers, lease);
+        var frozen = await StartLeaderAndFollowerAsync(workers, leaseDuration);
 
         Signal.Send(workers[frozen.Worker].Id, Signal.Stop);
         var watch = Stopwatch.StartNew();
         var remaining = (await Admin.KeyTimeToLiveAsync(Key("seat")))!.Value;
-        await UntilReplacedAsync(frozen.Token, workers, lease + Bound);
+        await UntilReplacedAsync(frozen.Token, workers, leaseDuration + WaitTimeout);
 
         Assert.True(watch.Elapsed >= remaining - TimeSpan.FromMilliseconds(2), $"The frozen leader was replaced after {watch.Elapsed}, but its lease had {remaining} left.");
         // A leader that is on time has renewed within the last third of its lease duration.
@@ -54,14 +54,14 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     public async Task A_leader_whose_connection_is_closed_steps_down_immediately_and_is_replaced()
     {
         await using var one = new Candidate(Election, await StoreAsync(), Options("node-1"));
-        var held = await one.UntilLeadingAsync().WaitAsync(Bound);
+        var held = await one.UntilLeadingAsync().WaitAsync(WaitTimeout);
         await using var two = new Candidate(Election, await StoreAsync(), Options("node-2"));
         await two.StartAsync();
         await UntilSeenConnectedAsync(held.Term.Token);
 
         await DisconnectLeaderAsync();
 
-        var next = await two.UntilLeadingAsync().WaitAsync(Bound);
+        var next = await two.UntilLeadingAsync().WaitAsync(WaitTimeout);
         await Until(() => held.EndedBecause == LossReason.Lost, "the disconnected leader steps down");
         Assert.True(next.Token > held.Token);
         // With this option the order holds only if the leader notices its closed connection within about 50 ms.
@@ -76,14 +76,14 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         for (var node = 1; node <= 2; node++)
         {
             // The leader behaves like a dead process and never releases the lease.
-            var dead = await Acquire(store, Stand($"node-{node}", ends: true));
-            var waiting = Campaign(store, Stand($"next-{node}", ends: true));
+            var dead = await Acquire(store, CreateCandidacy($"node-{node}", failoverOnDisconnect: true));
+            var waiting = Campaign(store, CreateCandidacy($"next-{node}", failoverOnDisconnect: true));
             await UntilSeenConnectedAsync(dead.Term.Token);
             await DisconnectLeaderAsync();
             if (node == 1)
-                await store.ReleaseAsync((await waiting.WaitAsync(Bound)).Term, Ending);
+                await store.ReleaseAsync((await waiting.WaitAsync(WaitTimeout)).Term, TestCancellation);
             else
-                await AsksInVainAsync(waiting);
+                await AssertStillWaitingAsync(waiting);
         }
     }
 
@@ -92,11 +92,11 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     {
         // The leader behaves like one that runs an earlier version or has the option disabled.
         var leader = await ConnectAsync();
-        await Acquire(Store(leader), Stand("node-1", ends: false));
-        var waiting = Campaign(await StoreAsync(), Stand("node-2", ends: true));
+        await Acquire(Store(leader), CreateCandidacy("node-1", failoverOnDisconnect: false));
+        var waiting = Campaign(await StoreAsync(), CreateCandidacy("node-2", failoverOnDisconnect: true));
         await UntilWaiting(1);
         await leader.CloseAsync();
-        await AsksInVainAsync(waiting);
+        await AssertStillWaitingAsync(waiting);
     }
 
     [Fact]
@@ -104,47 +104,47 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     {
         await using var first = new CountingProxy(Server.Port);
         await using var second = new CountingProxy(Server.Port);
-        var held = await Acquire(await StoreAsync(), Stand("node-1", ends: true));
-        _ = Campaign(await StoreAsync(Over(first)), Stand("node-2", ends: true));
+        var held = await Acquire(await StoreAsync(), CreateCandidacy("node-1", failoverOnDisconnect: true));
+        _ = Campaign(await StoreAsync(ConnectionStringVia(first)), CreateCandidacy("node-2", failoverOnDisconnect: true));
         await UntilWaiting(1);
-        _ = Campaign(await StoreAsync(Over(second)), Stand("node-3", ends: true));
+        _ = Campaign(await StoreAsync(ConnectionStringVia(second)), CreateCandidacy("node-3", failoverOnDisconnect: true));
         await UntilWaiting(2);
         await UntilSeenConnectedAsync(held.Term.Token);
-        var (before, quiet) = (first.Sent("EVALSHA"), second.Sent("EVALSHA"));
+        var (before, secondBefore) = (first.Sent("EVALSHA"), second.Sent("EVALSHA"));
         await Until(() => first.Sent("EVALSHA") >= before + 10, "the first waiter polls ten times");
-        Assert.Equal(quiet, second.Sent("EVALSHA"));
+        Assert.Equal(secondBefore, second.Sent("EVALSHA"));
     }
 
     [Fact]
     public async Task If_the_first_waiter_dies_the_second_takes_over_polling_after_the_next_renewal()
     {
         var store = await StoreAsync();
-        var held = await Acquire(store, Stand("node-1", ends: true));
+        var held = await Acquire(store, CreateCandidacy("node-1", failoverOnDisconnect: true));
         var dead = await ConnectAsync();
-        _ = Campaign(Store(dead), Stand("node-2", ends: true));
+        _ = Campaign(Store(dead), CreateCandidacy("node-2", failoverOnDisconnect: true));
         await UntilWaiting(1);
-        var waiting = Campaign(await StoreAsync(), Stand("node-3", ends: true));
+        var waiting = Campaign(await StoreAsync(), CreateCandidacy("node-3", failoverOnDisconnect: true));
         await UntilWaiting(2);
         await dead.CloseAsync();
-        await Until(async () => await store.RenewAsync(held.Term, s_lease, Ending) == RenewAnswer.Renewed && await WaitingAsync() == 1, "the dead waiter is removed from the queue");
+        await Until(async () => await store.RenewAsync(held.Term, s_leaseDuration, TestCancellation) == RenewAnswer.Renewed && await WaitingAsync() == 1, "the dead waiter is removed from the queue");
         await UntilSeenConnectedAsync(held.Term.Token);
         await DisconnectLeaderAsync();
-        await waiting.WaitAsync(Bound);
+        await waiting.WaitAsync(WaitTimeout);
     }
 
-    private string Over(CountingProxy proxy) => Server.ConnectionString.Replace($":{Server.Port}", $":{proxy.Port}", StringComparison.Ordinal);
+    private string ConnectionStringVia(CountingProxy proxy) => Server.ConnectionString.Replace($":{Server.Port}", $":{proxy.Port}", StringComparison.Ordinal);
 
     private static ElectionOptions Options(string node) =>
-        new() { NodeId = node, LeaseDuration = s_lease, ReplacesDisconnectedAtOnce = true };
+        new() { NodeId = node, LeaseDuration = s_leaseDuration, ReplacesDisconnectedAtOnce = true };
 
-    private Candidacy Stand(string node, bool ends) =>
-        new(Election, new CandidateId(node, Guid.NewGuid().ToString("N")), s_lease) { ReplacesDisconnected = ends };
+    private Candidacy CreateCandidacy(string node, bool failoverOnDisconnect) =>
+        new(Election, new CandidateId(node, Guid.NewGuid().ToString("N")), s_leaseDuration) { FailoverOnDisconnect = failoverOnDisconnect };
 
     private Task UntilSeenConnectedAsync(long token) => Admin.Multiplexer.UntilSeenConnectedAsync(Election, token);
 
-    private async Task AsksInVainAsync(Task<Grant> waiting)
+    private async Task AssertStillWaitingAsync(Task<Grant> waiting)
     {
-        await Admin.UntilLookedAsync(times: 10);
+        await Admin.UntilPolledAsync(times: 10);
         Assert.False(waiting.IsCompleted);
     }
 
@@ -155,21 +155,21 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     /// <summary>
     /// Both workers use the same lease duration, because a follower waits out the longest term that it has seen.
     /// </summary>
-    private async Task<(long Token, int Worker)> StartLeaderAndFollowerAsync(WorkerProcesses workers, TimeSpan lease)
+    private async Task<(long Token, int Worker)> StartLeaderAndFollowerAsync(WorkerProcesses workers, TimeSpan leaseDuration)
     {
         workers.AddRange(Enumerable.Range(1, 2).Select(number => new WorkerProcess(
-            $"--store redis --lock-name {Election} --node-id n{number} --lease-duration {lease.TotalSeconds}s --replace-dead false --replace-disconnected true",
+            $"--store redis --lock-name {Election} --node-id n{number} --lease-duration {leaseDuration.TotalSeconds}s --replace-dead false --replace-disconnected true",
             $"ConnectionStrings__redis={Server.ConnectionString}")));
         (long Token, int Worker) leader = default;
         await Wait.UntilAsync(
             async () => (leader = await HolderAsync()).Token > 0 && await WaitingAsync() == 1,
-            "one worker leads and the other waits", workers.Printed, WorkerProcess.StartTimeout);
+            "one worker leads and the other waits", workers.GetOutput, WorkerProcess.StartTimeout);
         await UntilSeenConnectedAsync(leader.Token);
         return leader;
     }
 
     private Task UntilReplacedAsync(long token, WorkerProcesses workers, TimeSpan timeout) =>
-        Wait.UntilAsync(async () => (await HolderAsync()).Token > token, "the follower leads", workers.Printed, timeout);
+        Wait.UntilAsync(async () => (await HolderAsync()).Token > token, "the follower leads", workers.GetOutput, timeout);
 
     private async Task<(long Token, int Worker)> HolderAsync() =>
         Regex.Match((string?)await Admin.StringGetAsync(Key("seat")) ?? "", "^([0-9]+):n([0-9])#") is { Success: true } holder

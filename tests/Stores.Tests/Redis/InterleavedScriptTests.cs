@@ -20,10 +20,10 @@ public sealed class InterleavedScriptTests(RedisServer server) : RedisTests(serv
     {
         var response = (string[])(await Admin.ScriptEvaluateAsync(
             Rival + RedisScript.Acquire.Text,
-            RedisKeys.Seat(Election),
+            RedisKeys.LeaseScriptKeys(Election),
             ["election:0:any:||", "node-1#1", 0, 60_000, 0, "", 0, "", 0]))!;
 
-        Assert.Equal("rival#1", SeatState.Parse(response[2..]).Holder);
+        Assert.Equal("rival#1", LeaseState.Parse(response[2..]).Holder);
         Assert.Equal(1, await WaitingAsync());
         Assert.Equal(0, await Admin.KeyExistsAsync([Key("term"), Key("fence")]));
     }

@@ -16,21 +16,21 @@ public sealed class KeyPrefixTests(RedisServer server) : RedisTests(server)
         using var client = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true");
         await using var shop = new RedisStore(client, BootClock.Instance) { KeyPrefix = "shop:" };
         await using var bank = new RedisStore(client, BootClock.Instance) { KeyPrefix = "bank:" };
-        var held = await shop.AcquireAsync(Stand("a"), Ending);
-        await bank.AcquireAsync(Stand("b"), Ending);
-        await shop.HeartbeatAsync(new Member(Election, new CandidateId("a", "1"), Role.Leader, 0, null, 0), Ending);
-        await shop.WriteAsync(held.Term, "key", "value", Ending);
-        Assert.Empty(await bank.ListAsync(Election, Ending));
+        var held = await shop.AcquireAsync(CreateCandidacy("a"), TestCancellation);
+        await bank.AcquireAsync(CreateCandidacy("b"), TestCancellation);
+        await shop.HeartbeatAsync(new Member(Election, new CandidateId("a", "1"), Role.Leader, 0, null, 0), TestCancellation);
+        await shop.WriteAsync(held.Term, "key", "value", TestCancellation);
+        Assert.Empty(await bank.ListAsync(Election, TestCancellation));
 
         // The waiter is notified on a channel with the same prefix.
-        var waiting = shop.AcquireAsync(Stand("c"), Ending).AsTask();
+        var waiting = shop.AcquireAsync(CreateCandidacy("c"), TestCancellation).AsTask();
         await Wait.UntilAsync(async () => await client.GetDatabase().SortedSetLengthAsync($"shop:election:{{{Election}}}:line") == 1, "the follower is in the queue");
-        await shop.ReleaseAsync(held.Term, Ending);
-        var next = await waiting.WaitAsync(Bound);
+        await shop.ReleaseAsync(held.Term, TestCancellation);
+        var next = await waiting.WaitAsync(WaitTimeout);
 
-        var own = client.GetDatabase().WithKeyPrefix("shop:");
-        await RedisFence.SetAsync(own, next.Term, "report", "new");
-        await Assert.ThrowsAsync<StaleTermException>(() => RedisFence.SetAsync(own, held.Term, "report", "old"));
+        var prefixed = client.GetDatabase().WithKeyPrefix("shop:");
+        await RedisFence.SetAsync(prefixed, next.Term, "report", "new");
+        await Assert.ThrowsAsync<StaleTermException>(() => RedisFence.SetAsync(prefixed, held.Term, "report", "old"));
         Assert.All(client.GetServers()[0].Keys(), key => Assert.Matches("^(shop|bank):", key.ToString()));
     }
 }

@@ -11,7 +11,7 @@ namespace AspireElection.Stores.Tests.Redis;
 /// </summary>
 public sealed class LateServerTests
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_host_starts_without_its_server_and_leads_once_the_server_is_available()
@@ -25,7 +25,7 @@ public sealed class LateServerTests
         var candidate = host.Services.GetRequiredKeyedService<Candidate>("late");
         Assert.False(candidate.IsLeader);
         await server.StartAsync();
-        await using (await candidate.CampaignAsync().WaitAsync(Bound))
+        await using (await candidate.CampaignAsync().WaitAsync(TestTimeout))
             Assert.True(candidate.IsLeader);
         await host.StopAsync();
     }

@@ -9,39 +9,39 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
     [Fact]
     public async Task A_grant_that_the_server_delays_is_anchored_at_the_time_of_the_request()
     {
-        var (own, admin) = await AnotherServerAsync();
-        var store = await TaughtStoreAsync(own.ConnectionString);
+        var (dedicated, admin) = await StartDedicatedServerAsync();
+        var store = await WarmStoreAsync(dedicated.ConnectionString);
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
-        var campaign = Campaign(store, Stand("node-1"));
-        await admin.UntilHeldBackAsync();
-        var heldBack = BootClock.Instance.GetTimestamp();
+        var campaign = Campaign(store, CreateCandidacy("node-1"));
+        await admin.UntilClientBlockedAsync();
+        var blockedAt = BootClock.Instance.GetTimestamp();
         await admin.ExecuteAsync("CLIENT", "UNPAUSE");
-        Assert.True((await campaign.WaitAsync(Bound)).AnchoredAt <= heldBack, "The grant was anchored at the response instead of the request.");
+        Assert.True((await campaign.WaitAsync(WaitTimeout)).AnchoredAt <= blockedAt, "The grant was anchored at the response instead of the request.");
     }
 
     [Fact]
     public async Task A_leader_renews_immediately_when_its_connection_is_lost_and_when_it_is_restored()
     {
         var store = await StoreAsync();
-        var doubts = 0;
-        await Acquire(store, Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts)));
-        Assert.Equal(0, doubts);
+        var renewRequests = 0;
+        await Acquire(store, CreateCandidacy("node-1", renewNow: () => Interlocked.Increment(ref renewRequests)));
+        Assert.Equal(0, renewRequests);
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
         // The disconnect alone can cause one renewal request, so wait for a second.
-        await Until(() => Volatile.Read(ref doubts) >= 2, "a renewal is requested on disconnect and again on reconnect");
+        await Until(() => Volatile.Read(ref renewRequests) >= 2, "a renewal is requested on disconnect and again on reconnect");
     }
 
     [Fact]
     public async Task A_disconnect_does_not_request_a_renewal_of_a_released_term()
     {
         var store = await StoreAsync();
-        var doubts = 0;
-        var over = await Acquire(store, Stand("node-1", renewNow: () => Interlocked.Increment(ref doubts)));
-        await store.ReleaseAsync(over.Term, Ending);
+        var renewRequests = 0;
+        var released = await Acquire(store, CreateCandidacy("node-1", renewNow: () => Interlocked.Increment(ref renewRequests)));
+        await store.ReleaseAsync(released.Term, TestCancellation);
         var renewed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await Acquire(store, Stand("node-2", renewNow: () => renewed.TrySetResult()));
+        await Acquire(store, CreateCandidacy("node-2", renewNow: () => renewed.TrySetResult()));
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-        await renewed.Task.WaitAsync(Bound);
-        Assert.Equal(0, doubts);
+        await renewed.Task.WaitAsync(WaitTimeout);
+        Assert.Equal(0, renewRequests);
     }
 }

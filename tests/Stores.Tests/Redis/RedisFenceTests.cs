@@ -11,14 +11,14 @@ public sealed class RedisFenceTests(RedisServer server) : RedisTests(server)
     public async Task A_write_of_an_older_term_is_rejected_as_soon_as_the_next_term_is_granted()
     {
         var store = await StoreAsync();
-        var older = await Acquire(store, Stand("node-1"));
+        var older = await Acquire(store, CreateCandidacy("node-1"));
         await RedisFence.SetAsync(Admin, older.Term, Key("cache"), "older", TimeSpan.FromMinutes(1));
-        await store.ReleaseAsync(older.Term, Ending);
-        var newer = await Acquire(store, Stand("node-2"));
+        await store.ReleaseAsync(older.Term, TestCancellation);
+        var newer = await Acquire(store, CreateCandidacy("node-2"));
 
-        var refused = await Assert.ThrowsAsync<StaleTermException>(
+        var error = await Assert.ThrowsAsync<StaleTermException>(
             () => RedisFence.SetAsync(Admin, older.Term, Key("cache"), "stale"));
-        Assert.Equal(older.Term, refused.Term);
+        Assert.Equal(older.Term, error.Term);
         Assert.Equal("older", (string?)await Admin.StringGetAsync(Key("cache")));
         Assert.NotNull(await Admin.KeyTimeToLiveAsync(Key("cache")));
 

@@ -9,10 +9,10 @@ namespace AspireElection.Stores.Tests.Redis;
 /// <summary>
 /// The base class for tests that have a server per class, so they can count its commands, freeze it and wipe it.
 /// </summary>
-public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture<RedisServer>
+public abstract class RedisTests(RedisServer server) : StoreTestBase, IClassFixture<RedisServer>
 {
     /// <summary>How long a released lease is reserved for the next candidate.</summary>
-    protected static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(250);
+    protected static readonly TimeSpan ReservationDuration = TimeSpan.FromMilliseconds(250);
 
     private readonly List<IConnectionMultiplexer> _connections = [];
     private IConnectionMultiplexer? _admin;
@@ -38,16 +38,16 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
     }
 
     /// <summary>Starts a server for one test, which may leave it unusable.</summary>
-    protected async Task<(RedisServer Server, IDatabase Admin)> AnotherServerAsync()
+    protected async Task<(RedisServer Server, IDatabase Admin)> StartDedicatedServerAsync()
     {
-        var another = Keep(new RedisServer());
-        await another.StartAsync();
-        return (another, (await ConnectAsync(another.AdminConnectionString)).GetDatabase());
+        var dedicated = DisposeAfterTest(new RedisServer());
+        await dedicated.StartAsync();
+        return (dedicated, (await ConnectAsync(dedicated.AdminConnectionString)).GetDatabase());
     }
 
     protected async Task<RedisStore> StoreAsync(string? connectionString = null) => Store(await ConnectAsync(connectionString));
 
-    protected RedisStore Store(IConnectionMultiplexer connection) => Keep(new RedisStore(connection, Clock));
+    protected RedisStore Store(IConnectionMultiplexer connection) => DisposeAfterTest(new RedisStore(connection, Clock));
 
     protected Task UntilWaiting(int count) => Until(async () => await WaitingAsync() == count, $"{count} candidates are in the queue");
 
@@ -60,7 +60,7 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
     /// text. The first requests of a process are also slow, and on a busy machine can exceed a third of a short lease
     /// duration.
     /// </summary>
-    protected async Task<RedisStore> TaughtStoreAsync(string? connectionString = null)
+    protected async Task<RedisStore> WarmStoreAsync(string? connectionString = null)
     {
         var store = await StoreAsync(connectionString);
         var candidacy = new Candidacy("lesson", new CandidateId("node", "lesson"), TimeSpan.FromMinutes(1));
@@ -72,22 +72,22 @@ public abstract class RedisTests(RedisServer server) : StoreFacts, IClassFixture
     }
 
     /// <summary>Sends one request per store, so that all earlier requests of its waiters have completed.</summary>
-    protected async Task AnsweredAsync(RedisStore[] stores)
+    protected async Task FlushRequestsAsync(RedisStore[] stores)
     {
         foreach (var store in stores)
-            await store.RemoveStaleAsync(Election, TimeSpan.FromHours(1), Ending);
+            await store.RemoveStaleAsync(Election, TimeSpan.FromHours(1), TestCancellation);
     }
 
-    /// <summary>Returns the number of script requests since <see cref="ForgetRequestsAsync"/>.</summary>
-    protected Task<int> ScriptRequestsAsync() => Admin.CallsAsync("eval(?:sha)?");
+    /// <summary>Returns the number of script requests since <see cref="ResetCommandStatsAsync"/>.</summary>
+    protected Task<int> ScriptRequestsAsync() => Admin.CountCallsAsync("eval(?:sha)?");
 
-    protected Task ForgetRequestsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");
+    protected Task ResetCommandStatsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");
 
     /// <summary>
     /// Whether a test can rely on the reservation of a release that began at <paramref name="releasedAt"/>. A busy
     /// machine may miss it.
     /// </summary>
-    protected static bool ReservationHolds(long releasedAt) => TimingBounds.Enforced || Clock.GetElapsedTime(releasedAt) < Grace * 0.9;
+    protected static bool ReservationHolds(long releasedAt) => TimingBounds.Enforced || Clock.GetElapsedTime(releasedAt) < ReservationDuration * 0.9;
 
     /// <summary>
     /// Asserts that a grant came at least the given duration after a timestamp, allowing for the server's rounding.

@@ -6,19 +6,19 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Tests.Redis;
 
 /// <summary>A base for tests that start their own servers.</summary>
-public abstract class RespServerTests : StoreFacts
+public abstract class RespServerTests : StoreTestBase
 {
     protected async Task<T> StartAsync<T>(T server)
         where T : RespServer
     {
-        await Keep(server).StartAsync();
+        await DisposeAfterTest(server).StartAsync();
         return server;
     }
 
     protected async Task<RedisStore> StoreAsync(string connectionString, string keyPrefix = "")
     {
-        var connection = Keep(await ConnectionMultiplexer.ConnectAsync(connectionString));
-        return Keep(new RedisStore(connection, Clock) { KeyPrefix = keyPrefix });
+        var connection = DisposeAfterTest(await ConnectionMultiplexer.ConnectAsync(connectionString));
+        return DisposeAfterTest(new RedisStore(connection, Clock) { KeyPrefix = keyPrefix });
     }
 
     protected string Key(string name) => $"election:{{{Election}}}:{name}";

@@ -13,7 +13,7 @@ public sealed class SentinelTests : RespServerTests
     {
         var redis = await DeployAsync();
         var store = await StoreAsync(redis.ConnectionString + options, keyPrefix);
-        var term = (await Acquire(store, Stand("node-1"))).Term;
+        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
         await redis.Replica.UntilRespondsAsync($"EXISTS {keyPrefix}{Key("seat")}", ":1");
 
         await redis.FailOverAsync();
@@ -22,11 +22,11 @@ public sealed class SentinelTests : RespServerTests
         await redis.Primary.SendAsync($"PERSIST {keyPrefix}{Key("seat")}");
         await Until(async () => await TryRenewAsync(store, term) == RenewAnswer.Renewed, "the leader renews");
         Assert.DoesNotContain("-", await redis.Primary.SendAsync($"PTTL {keyPrefix}{Key("seat")}"));
-        await store.WriteAsync(term, "key", "value", Ending);
-        await store.AppendAsync(term, "log", "entry", 5, Ending);
+        await store.WriteAsync(term, "key", "value", TestCancellation);
+        await store.AppendAsync(term, "log", "entry", 5, TestCancellation);
         Assert.Contains("value", await redis.Primary.SendAsync($"HGET {keyPrefix}{Key("ledger")} key"));
-        Assert.Equal("value", (await store.ReadAsync(Election, "", Ending))["key"]);
-        Assert.Equal(["entry"], await store.ReadLogAsync(Election, "log", Ending));
+        Assert.Equal("value", (await store.ReadAsync(Election, "", TestCancellation))["key"]);
+        Assert.Equal(["entry"], await store.ReadLogAsync(Election, "log", TestCancellation));
     }
 
     [Fact]
@@ -36,13 +36,13 @@ public sealed class SentinelTests : RespServerTests
         var early = await StoreAsync(redis.ConnectionString);
         await redis.FailOverAsync();
         var late = await StoreAsync(redis.ConnectionString);
-        var leader = await AcquireOnceBack(late, () => Stand("late"));
+        var leader = await AcquireWhenAvailable(late, () => CreateCandidacy("late"));
 
-        var waiting = AcquireOnceBack(early, () => Stand("early", TestLeases.ForDirectCalls));
+        var waiting = AcquireWhenAvailable(early, () => CreateCandidacy("early", TestLeases.ForDirectCalls));
 
         await Task.WhenAny(waiting, UntilQueuedAsync(redis.Primary)).Unwrap();
         Assert.False(waiting.IsCompleted);
-        Assert.Equal(RenewAnswer.Renewed, await late.RenewAsync(leader.Term, LongLease, Ending));
+        Assert.Equal(RenewAnswer.Renewed, await late.RenewAsync(leader.Term, LongLease, TestCancellation));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class SentinelTests : RespServerTests
     {
         var redis = await DeployAsync(sentinels: 2);
         var store = await StoreAsync(redis.ConnectionString);
-        var term = (await Acquire(store, Stand("node-1"))).Term;
+        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
         // The failover stays in the state in which Sentinel does not know whether the replica is promoted.
         await redis.Replica.SendAsync("ACL SETUSER default -slaveof -replicaof");
         await redis.StartFailoverAsync();
@@ -59,7 +59,7 @@ public sealed class SentinelTests : RespServerTests
         // A Sentinel that responds late on a busy machine is left out of one round.
         await Until(async () => await TryRenewAsync(store, term) is null, "a renewal is not confirmed");
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => Acquire(store, Stand("node-1", election: "another")));
+            () => Acquire(store, CreateCandidacy("node-1", election: "another")));
         Assert.Contains("Sentinel failover", error.Message, StringComparison.Ordinal);
     }
 
@@ -67,14 +67,14 @@ public sealed class SentinelTests : RespServerTests
     public async Task A_leader_renews_while_the_Sentinels_are_unresponsive()
     {
         var redis = await DeployAsync();
-        var proxy = Keep(new TcpProxy(redis.Sentinels[0].Port));
+        var proxy = DisposeAfterTest(new TcpProxy(redis.Sentinels[0].Port));
         var store = await StoreAsync($"127.0.0.1:{proxy.Port},serviceName={SentinelDeployment.Service}");
-        var term = (await Acquire(store, Stand("node-1"))).Term;
+        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
 
         proxy.BlackHole();
 
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
     }
 
     [Fact, FullTier]
@@ -82,9 +82,9 @@ public sealed class SentinelTests : RespServerTests
     {
         var (redis, lagging) = (await DeployAsync(), await DeployAsync());
         await redis.FailOverAsync();
-        var proxy = Keep(new TcpProxy(redis.Sentinels[0].Port));
+        var proxy = DisposeAfterTest(new TcpProxy(redis.Sentinels[0].Port));
         var store = await StoreAsync($"127.0.0.1:{proxy.Port},serviceName={SentinelDeployment.Service}");
-        var term = (await AcquireOnceBack(store, () => Stand("node-1"))).Term;
+        var term = (await AcquireWhenAvailable(store, () => CreateCandidacy("node-1"))).Term;
 
         proxy.MoveTo(lagging.Sentinels[0].Port);
         proxy.Cut();
@@ -92,16 +92,16 @@ public sealed class SentinelTests : RespServerTests
         await Until(
             async () =>
             {
-                Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
+                Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
                 return (await lagging.Sentinels[0].SendAsync("CLIENT LIST")).Contains("get-master-addr-by-name", StringComparison.Ordinal);
             },
             "the store queries the lagging Sentinel");
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, Ending));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
     }
 
     private async Task<SentinelDeployment> DeployAsync(int sentinels = 1)
     {
-        var deployment = Keep(new SentinelDeployment(sentinels));
+        var deployment = DisposeAfterTest(new SentinelDeployment(sentinels));
         await deployment.StartAsync();
         return deployment;
     }

@@ -11,67 +11,67 @@ namespace AspireElection.Stores.Tests.Servers;
 internal sealed class CountingProxy : TcpProxy
 {
     /// <summary>The texts that tests search for are sent early in a connection.</summary>
-    private const int MostSent = 1024 * 1024;
+    private const int MaxRecordedLength = 1024 * 1024;
 
     /// <summary>The error code with which PostgreSQL reports a lock timeout.</summary>
-    private const string WaitedInVain = "C55P03\0";
+    private const string LockTimeoutCode = "C55P03\0";
 
-    private readonly ConcurrentDictionary<ProxiedConnection, Talk> _talks = new();
-    private int _asked;
-    private int _waitedAgain;
+    private readonly ConcurrentDictionary<ProxiedConnection, ConnectionState> _connections = new();
+    private int _requests;
+    private int _resumedWaits;
 
     public CountingProxy(int target)
         : base(target)
     {
-        ToServer.Passes = (connection, text) => Asks(_talks.GetOrAdd(connection, _ => new Talk()), text);
-        ToNode.Passes = (connection, text) => Answers(_talks.GetOrAdd(connection, _ => new Talk()), text);
+        ToServer.OnChunk = (connection, text) => OnRequest(_connections.GetOrAdd(connection, _ => new ConnectionState()), text);
+        ToNode.OnChunk = (connection, text) => OnResponse(_connections.GetOrAdd(connection, _ => new ConnectionState()), text);
     }
 
-    public int Trips => Asked + Volatile.Read(ref _waitedAgain);
+    public int RoundTrips => Requests + Volatile.Read(ref _resumedWaits);
 
     /// <summary>
     /// The round trips, excluding those that only resume a wait after a PostgreSQL lock timeout, because their number
     /// depends only on elapsed time.
     /// </summary>
-    public int Asked => Volatile.Read(ref _asked);
+    public int Requests => Volatile.Read(ref _requests);
 
     /// <summary>
     /// Counts how often a text was sent to the server in the first million characters of each connection.
     /// </summary>
-    public int Sent(string text) => _talks.Values.Sum(t =>
+    public int Sent(string text) => _connections.Values.Sum(t =>
     {
         lock (t)
             return t.Sent.ToString().Split(text).Length - 1;
     });
 
-    private void Asks(Talk talk, ReadOnlyMemory<byte> bytes)
+    private void OnRequest(ConnectionState state, ReadOnlyMemory<byte> bytes)
     {
-        lock (talk)
+        lock (state)
         {
-            if (talk.Sent.Length < MostSent)
-                talk.Sent.Append(Encoding.Latin1.GetString(bytes.Span));
-            if (!talk.IsAnswered)
+            if (state.Sent.Length < MaxRecordedLength)
+                state.Sent.Append(Encoding.Latin1.GetString(bytes.Span));
+            if (!state.HasResponse)
                 return;
-            Interlocked.Increment(ref (talk.IsInVain ? ref _waitedAgain : ref _asked));
-            (talk.IsAnswered, talk.IsInVain) = (false, false);
+            Interlocked.Increment(ref (state.HasTimedOut ? ref _resumedWaits : ref _requests));
+            (state.HasResponse, state.HasTimedOut) = (false, false);
         }
     }
 
-    private static void Answers(Talk talk, ReadOnlyMemory<byte> bytes)
+    private static void OnResponse(ConnectionState state, ReadOnlyMemory<byte> bytes)
     {
-        lock (talk)
+        lock (state)
         {
-            talk.IsAnswered = true;
-            talk.IsInVain |= Encoding.Latin1.GetString(bytes.Span).Contains(WaitedInVain, StringComparison.Ordinal);
+            state.HasResponse = true;
+            state.HasTimedOut |= Encoding.Latin1.GetString(bytes.Span).Contains(LockTimeoutCode, StringComparison.Ordinal);
         }
     }
 
-    private sealed class Talk
+    private sealed class ConnectionState
     {
         public StringBuilder Sent { get; } = new();
 
-        public bool IsAnswered { get; set; } = true;
+        public bool HasResponse { get; set; } = true;
 
-        public bool IsInVain { get; set; }
+        public bool HasTimedOut { get; set; }
     }
 }

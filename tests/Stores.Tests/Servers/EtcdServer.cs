@@ -7,19 +7,19 @@ namespace AspireElection.Stores.Tests.Servers;
 public sealed class EtcdServer : RealServer
 {
     /// <summary>A server's minimum lease TTL is 1.5 times its election timeout, in whole seconds.</summary>
-    private static readonly TimeSpan s_quick = TimeSpan.FromMilliseconds(600);
+    private static readonly TimeSpan s_shortElectionTimeout = TimeSpan.FromMilliseconds(600);
 
     private static readonly HttpClient s_client = new();
 
     private readonly bool _tls;
 
     public EtcdServer()
-        : this(s_quick, [], "")
+        : this(s_shortElectionTimeout, [], "")
     {
     }
 
     private EtcdServer(TimeSpan electionTimeout, IReadOnlyList<int> cluster, string flags)
-        : base(() => Programs.Need("etcd", () => LocalServer.Etcd(FreePorts.Next())) with
+        : base(() => Programs.Require("etcd", () => LocalServer.Etcd(FreePorts.Next())) with
         {
             ElectionTimeout = electionTimeout,
             Cluster = cluster,
@@ -27,9 +27,9 @@ public sealed class EtcdServer : RealServer
         }) => _tls = flags.Contains("--cert-file", StringComparison.Ordinal);
 
     /// <summary>Creates a server with etcd's default timing, whose minimum lease TTL is two seconds.</summary>
-    public static EtcdServer WithUsualTimes() => new(TimeSpan.FromSeconds(1), [], "");
+    public static EtcdServer WithDefaultTiming() => new(TimeSpan.FromSeconds(1), [], "");
 
-    public static EtcdServer With(string flags) => new(s_quick, [], flags);
+    public static EtcdServer With(string flags) => new(s_shortElectionTimeout, [], flags);
 
     /// <summary>
     /// Creates the members of a cluster without starting them. The first responds only once a second one is running.
@@ -37,10 +37,10 @@ public sealed class EtcdServer : RealServer
     public static IReadOnlyList<EtcdServer> Cluster(int size)
     {
         int[] peers = [.. Enumerable.Range(0, size).Select(_ => FreePorts.Next())];
-        return [.. peers.Select(own => new EtcdServer(s_quick, [own, .. peers.Where(p => p != own)], ""))];
+        return [.. peers.Select(own => new EtcdServer(s_shortElectionTimeout, [own, .. peers.Where(p => p != own)], ""))];
     }
 
-    internal override async Task AskAsync(CancellationToken cancellation)
+    internal override async Task ProbeAsync(CancellationToken cancellation)
     {
         if (_tls)
         {
@@ -50,10 +50,10 @@ public sealed class EtcdServer : RealServer
             return;
         }
         // Without a leader, /health returns 503.
-        string answer = await s_client.GetStringAsync(new Uri($"http://127.0.0.1:{Port}/health"), cancellation);
-        if (!answer.Contains("true", StringComparison.Ordinal)) throw new HttpRequestException(answer);
+        string response = await s_client.GetStringAsync(new Uri($"http://127.0.0.1:{Port}/health"), cancellation);
+        if (!response.Contains("true", StringComparison.Ordinal)) throw new HttpRequestException(response);
     }
 
-    private protected override bool MeansNotYet(Exception exception) =>
+    private protected override bool IsNotReadyError(Exception exception) =>
         exception is HttpRequestException or System.Net.Sockets.SocketException or IOException or TaskCanceledException;
 }

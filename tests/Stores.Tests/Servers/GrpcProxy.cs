@@ -19,14 +19,14 @@ namespace AspireElection.Stores.Tests.Servers;
 /// </summary>
 internal sealed class GrpcProxy : IAsyncDisposable
 {
-    private readonly HttpMessageInvoker _real = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly HttpMessageInvoker _upstream = new(new SocketsHttpHandler { UseProxy = false });
     private readonly string _target;
-    private readonly Func<string, ByteString, Task<IMessage?>>? _answer;
+    private readonly Func<string, ByteString, Task<IMessage?>>? _handler;
     private readonly WebApplication _app;
 
-    private GrpcProxy(string target, Func<string, ByteString, Task<IMessage?>>? answer)
+    private GrpcProxy(string target, Func<string, ByteString, Task<IMessage?>>? handler)
     {
-        (_target, _answer) = (target, answer);
+        (_target, _handler) = (target, handler);
         var port = LoopbackPort.Free();
         Address = $"http://127.0.0.1:{port}";
         var builder = WebApplication.CreateSlimBuilder();
@@ -39,28 +39,28 @@ internal sealed class GrpcProxy : IAsyncDisposable
     public string Address { get; }
 
     /// <summary>The method, such as <c>Txn</c>, and the first message of each request.</summary>
-    public ConcurrentQueue<(string Method, ByteString Message)> Asked { get; } = new();
+    public ConcurrentQueue<(string Method, ByteString Message)> Requests { get; } = new();
 
     /// <param name="target">The address of the real server.</param>
-    /// <param name="answer">
+    /// <param name="handler">
     /// Receives the method and the message. Returns a response, returns null to forward the request, or throws an
     /// <see cref="RpcException"/> to reject it.
     /// </param>
-    public static async Task<GrpcProxy> StartAsync(string target, Func<string, ByteString, Task<IMessage?>>? answer = null)
+    public static async Task<GrpcProxy> StartAsync(string target, Func<string, ByteString, Task<IMessage?>>? handler = null)
     {
-        var proxy = new GrpcProxy(target, answer);
+        var proxy = new GrpcProxy(target, handler);
         await proxy._app.StartAsync();
         return proxy;
     }
 
-    public int Count(string method) => Asked.Count(a => a.Method == method);
+    public int Count(string method) => Requests.Count(a => a.Method == method);
 
     public async ValueTask DisposeAsync()
     {
-        using var atOnce = new CancellationTokenSource(TimeSpan.Zero);
-        await _app.StopAsync(atOnce.Token);
+        using var immediate = new CancellationTokenSource(TimeSpan.Zero);
+        await _app.StopAsync(immediate.Token);
         await _app.DisposeAsync();
-        _real.Dispose();
+        _upstream.Dispose();
     }
 
     private async Task ServeAsync(HttpContext context)
@@ -69,20 +69,20 @@ internal sealed class GrpcProxy : IAsyncDisposable
         context.Response.ContentType = "application/grpc";
         try
         {
-            var head = new byte[5];
-            await context.Request.Body.ReadExactlyAsync(head, context.RequestAborted);
-            var message = new byte[BitConverter.ToInt32([head[4], head[3], head[2], head[1]])];
+            var frameHeader = new byte[5];
+            await context.Request.Body.ReadExactlyAsync(frameHeader, context.RequestAborted);
+            var message = new byte[BitConverter.ToInt32([frameHeader[4], frameHeader[3], frameHeader[2], frameHeader[1]])];
             await context.Request.Body.ReadExactlyAsync(message, context.RequestAborted);
-            Asked.Enqueue((method, ByteString.CopyFrom(message)));
-            if (_answer is not null && await _answer(method, ByteString.CopyFrom(message)).WaitAsync(context.RequestAborted) is { } answer)
+            Requests.Enqueue((method, ByteString.CopyFrom(message)));
+            if (_handler is not null && await _handler(method, ByteString.CopyFrom(message)).WaitAsync(context.RequestAborted) is { } response)
             {
-                var size = answer.CalculateSize();
-                await context.Response.Body.WriteAsync((byte[])[0, (byte)(size >> 24), (byte)(size >> 16), (byte)(size >> 8), (byte)size, .. answer.ToByteArray()]);
+                var size = response.CalculateSize();
+                await context.Response.Body.WriteAsync((byte[])[0, (byte)(size >> 24), (byte)(size >> 16), (byte)(size >> 8), (byte)size, .. response.ToByteArray()]);
                 context.Response.AppendTrailer("grpc-status", "0");
             }
             else
             {
-                await PassOnAsync(context, [.. head, .. message]);
+                await ForwardAsync(context, [.. frameHeader, .. message]);
             }
         }
         catch (RpcException refused)
@@ -90,7 +90,7 @@ internal sealed class GrpcProxy : IAsyncDisposable
             context.Response.AppendTrailer("grpc-status", ((int)refused.StatusCode).ToString(CultureInfo.InvariantCulture));
             context.Response.AppendTrailer("grpc-message", refused.Status.Detail);
         }
-        catch (Exception ended) when (ended is OperationCanceledException or IOException or HttpRequestException)
+        catch (Exception exception) when (exception is OperationCanceledException or IOException or HttpRequestException)
         {
             context.Abort(); // The client or the server disconnected, or the test has finished.
         }
@@ -99,29 +99,29 @@ internal sealed class GrpcProxy : IAsyncDisposable
     /// <summary>
     /// Forwards a request. No read may outlive it, because Kestrel reuses the stream for a later request.
     /// </summary>
-    private async Task PassOnAsync(HttpContext context, byte[] begin)
+    private async Task ForwardAsync(HttpContext context, byte[] prefix)
     {
         var rest = new Pipe();
-        using var answered = new CancellationTokenSource();
+        using var completed = new CancellationTokenSource();
         var reading = ReadAsync();
         try
         {
-            await AskRealAsync(context, new Passed(begin, rest.Reader.AsStream()));
+            await SendUpstreamAsync(context, new ForwardedContent(prefix, rest.Reader.AsStream()));
         }
         finally
         {
-            await answered.CancelAsync();
+            await completed.CancelAsync();
             await reading;
         }
 
         async Task ReadAsync()
         {
-            await context.Request.Body.CopyToAsync(rest.Writer, answered.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await context.Request.Body.CopyToAsync(rest.Writer, completed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await rest.Writer.CompleteAsync();
         }
     }
 
-    private async Task AskRealAsync(HttpContext context, Passed content)
+    private async Task SendUpstreamAsync(HttpContext context, ForwardedContent content)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(_target + context.Request.Path))
         {
@@ -135,10 +135,10 @@ internal sealed class GrpcProxy : IAsyncDisposable
                 request.Headers.TryAddWithoutValidation(name, (string?)value);
         }
 
-        using var answer = await _real.SendAsync(request, context.RequestAborted);
-        Copy(answer.Headers.Where(h => h.Key.StartsWith("grpc-", StringComparison.Ordinal)), (n, v) => context.Response.Headers[n] = v);
+        using var response = await _upstream.SendAsync(request, context.RequestAborted);
+        Copy(response.Headers.Where(h => h.Key.StartsWith("grpc-", StringComparison.Ordinal)), (n, v) => context.Response.Headers[n] = v);
         await context.Response.StartAsync(context.RequestAborted);
-        var stream = await answer.Content.ReadAsStreamAsync(context.RequestAborted);
+        var stream = await response.Content.ReadAsStreamAsync(context.RequestAborted);
         var buffer = new byte[64 * 1024];
         while (await stream.ReadAsync(buffer, context.RequestAborted) is > 0 and var count)
         {
@@ -146,7 +146,7 @@ internal sealed class GrpcProxy : IAsyncDisposable
             await context.Response.Body.FlushAsync(context.RequestAborted);
         }
 
-        Copy(answer.TrailingHeaders, (n, v) => context.Response.AppendTrailer(n, v));
+        Copy(response.TrailingHeaders, (n, v) => context.Response.AppendTrailer(n, v));
     }
 
     private static void Copy(IEnumerable<KeyValuePair<string, IEnumerable<string>>> headers, Action<string, string> to)
@@ -156,20 +156,20 @@ internal sealed class GrpcProxy : IAsyncDisposable
     }
 
     /// <summary>The bytes that were already read, followed by whatever else the client sends.</summary>
-    private sealed class Passed : HttpContent
+    private sealed class ForwardedContent : HttpContent
     {
-        private readonly byte[] _begin;
+        private readonly byte[] _prefix;
         private readonly Stream _rest;
 
-        public Passed(byte[] begin, Stream rest)
+        public ForwardedContent(byte[] prefix, Stream rest)
         {
-            (_begin, _rest) = (begin, rest);
+            (_prefix, _rest) = (prefix, rest);
             Headers.ContentType = new("application/grpc");
         }
 
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         {
-            await stream.WriteAsync(_begin);
+            await stream.WriteAsync(_prefix);
             await stream.FlushAsync();
             await _rest.CopyToAsync(stream);
         }

@@ -10,9 +10,9 @@ using Xunit.Sdk;
 namespace AspireElection.Stores.Tests.Servers;
 
 /// <summary>A real Kubernetes API server without nodes or controllers, backed by a dedicated etcd.</summary>
-public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
+public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
 {
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("election-kubernetes-").FullName;
     private readonly int _port = FreePorts.Next();
@@ -40,29 +40,29 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
 
     public EtcdServer Etcd { get; } = new();
 
-    private static ServerExecutable Executable => Programs.Need("kube-apiserver", () => ServerExecutable.Find("kube-apiserver"));
+    private static ServerExecutable Executable => Programs.Require("kube-apiserver", () => ServerExecutable.Find("kube-apiserver"));
 
     /// <summary>
     /// Returns a client configuration for a token. <c>worker</c> has only the permissions that a test grants.
     /// </summary>
-    public KubernetesClientConfiguration Configuration(string token = "admin", string space = "default", int? port = null) => new()
+    public KubernetesClientConfiguration Configuration(string token = "admin", string namespaceName = "default", int? port = null) => new()
     {
         Host = $"https://127.0.0.1:{port ?? Port}",
         SkipTlsVerify = true,
         AccessToken = token,
-        Namespace = space,
+        Namespace = namespaceName,
     };
 
     public IKubernetes Client() => new k8s.Kubernetes(Configuration());
 
-    internal KubernetesStore Store(string space = "default", int? port = null) => new(new KubernetesOptions(Configuration(space: space, port: port)));
+    internal KubernetesStore Store(string namespaceName = "default", int? port = null) => new(new KubernetesOptions(Configuration(namespaceName: namespaceName, port: port)));
 
     /// <summary>Creates a dedicated namespace for a test.</summary>
     public async Task<string> NewNamespaceAsync()
     {
         using var client = Client();
-        var space = new V1Namespace { Metadata = new V1ObjectMeta { GenerateName = "test-" } };
-        return (await client.CoreV1.CreateNamespaceAsync(space)).Metadata.Name;
+        var resource = new V1Namespace { Metadata = new V1ObjectMeta { GenerateName = "test-" } };
+        return (await client.CoreV1.CreateNamespaceAsync(resource)).Metadata.Name;
     }
 
     public async ValueTask InitializeAsync()
@@ -110,7 +110,7 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
         http.DefaultRequestHeaders.Authorization = new("Bearer", "admin");
         await Wait.UntilAsync(
             async () => process.HasExited ? throw new InvalidOperationException($"kube-apiserver exited:\n{_log}") : await IsReadyAsync(http),
-            "the API server is ready", _log.ToString, s_startLimit);
+            "the API server is ready", _log.ToString, s_startTimeout);
     }
 
     public async Task StopAsync()
@@ -119,7 +119,7 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
             return;
         // After SIGTERM the server keeps serving its watches for a minute.
         Kill();
-        await _process.WaitForExitAsync().WaitAsync(s_startLimit);
+        await _process.WaitForExitAsync().WaitAsync(s_startTimeout);
         _process.Dispose();
         _process = null;
     }
@@ -133,15 +133,15 @@ public sealed class KubernetesServer : IHarmedServer, IAsyncLifetime
     }
 
     /// <summary>Writes a kubeconfig file that points clients in another process to the given port.</summary>
-    public static string Kubeconfig(string folder, int port, string token = "admin", string space = "default")
+    public static string Kubeconfig(string folder, int port, string token = "admin", string namespaceName = "default")
     {
-        var file = Path.Combine(folder, $"{port}-{token}-{space}.yaml");
+        var file = Path.Combine(folder, $"{port}-{token}-{namespaceName}.yaml");
         File.WriteAllText(file, $$"""
             apiVersion: v1
             kind: Config
             clusters: [{ name: c, cluster: { server: "https://127.0.0.1:{{port}}", insecure-skip-tls-verify: true } }]
             users: [{ name: u, user: { token: {{token}} } }]
-            contexts: [{ name: x, context: { cluster: c, user: u, namespace: {{space}} } }]
+            contexts: [{ name: x, context: { cluster: c, user: u, namespace: {{namespaceName}} } }]
             current-context: x
             """);
         return file;

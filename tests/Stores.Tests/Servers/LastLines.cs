@@ -5,7 +5,7 @@ namespace AspireElection.Stores.Tests.Servers;
 /// <summary>The last lines that a process printed, for the message of a failed test.</summary>
 internal sealed class LastLines
 {
-    private const int Kept = 50;
+    private const int MaxLines = 50;
 
     private readonly ConcurrentQueue<string> _lines = new();
 
@@ -14,7 +14,7 @@ internal sealed class LastLines
         if (line is null)
             return;
         _lines.Enqueue(line);
-        while (_lines.Count > Kept)
+        while (_lines.Count > MaxLines)
             _lines.TryDequeue(out _);
     }
 

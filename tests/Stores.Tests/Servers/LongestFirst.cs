@@ -28,7 +28,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(ServerFaultTests),
         nameof(ConnectionFaultsOnRedis),
         nameof(EtcdConformance),
-        nameof(SilenceTests),
+        nameof(UnresponsiveLeaderTests),
         nameof(RestartTests),
         nameof(FaultsOnPostgres),
         nameof(FaultsOnQuorum),
@@ -41,9 +41,9 @@ public sealed class LongestFirst : ITestCollectionOrderer
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
         where T : ITestCollection =>
-        [.. testCollections.OrderBy(c => Array.FindIndex(Longest, name => IsCalled(c, name)) is >= 0 and var place ? place : Longest.Length)];
+        [.. testCollections.OrderBy(c => Array.FindIndex(Longest, name => HasName(c, name)) is >= 0 and var index ? index : Longest.Length)];
 
     /// <summary>The implicit collection of a class is named "Test collection for Namespace.Class (id: ...)".</summary>
-    private static bool IsCalled(ITestCollection collection, string name) =>
+    private static bool HasName(ITestCollection collection, string name) =>
         collection.TestCollectionDisplayName == name || $"{collection.TestCollectionDisplayName} ".Contains($".{name} ", StringComparison.Ordinal);
 }

@@ -65,7 +65,7 @@ public sealed class LoopbackListener : IAsyncDisposable
                 var client = await _listener.AcceptTcpClientAsync();
                 _served[ServeAsync(client)] = client;
             }
-            catch (Exception ended) when (ended is SocketException or ObjectDisposedException)
+            catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
             {
                 return; // The test has finished.
             }
@@ -82,7 +82,7 @@ public sealed class LoopbackListener : IAsyncDisposable
                 await _serve(client.GetStream());
             }
         }
-        catch (Exception ended) when (ended is IOException or SocketException or AuthenticationException)
+        catch (Exception exception) when (exception is IOException or SocketException or AuthenticationException)
         {
             // The client disconnected or does not use TLS.
         }

@@ -13,7 +13,7 @@ public sealed class PgBouncer : IAsyncDisposable
     private const int Hangup = 1;
 
     // Standard input is a pipe from the test process, so it closes even if that process is killed.
-    private const string Serve = """
+    private const string ServeScript = """
         account=$1 executable=$2 ini=$3
         chmod 600 users.txt "$ini"
         [ -z "$account" ] || chown "$account" users.txt "$ini"
@@ -29,7 +29,7 @@ public sealed class PgBouncer : IAsyncDisposable
         wait "$server" || :
         """;
 
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
     private readonly PostgresServer _server;
     private readonly LastLines _log = new();
     private readonly string _folder = ServerFolder.Choose("pgbouncer");
@@ -74,8 +74,8 @@ public sealed class PgBouncer : IAsyncDisposable
         if (_process is not null)
         {
             _process.StandardInput.Close();
-            using var limit = new CancellationTokenSource(s_limit);
-            await _process.WaitForExitAsync(limit.Token);
+            using var timeout = new CancellationTokenSource(s_timeout);
+            await _process.WaitForExitAsync(timeout.Token);
             _process.Dispose();
         }
         if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
@@ -83,11 +83,11 @@ public sealed class PgBouncer : IAsyncDisposable
 
     private async Task StartAsync(string mode)
     {
-        ServerExecutable executable = Programs.Need("pgbouncer", () => ServerExecutable.Find("pgbouncer"));
+        ServerExecutable executable = Programs.Require("pgbouncer", () => ServerExecutable.Find("pgbouncer"));
         Directory.CreateDirectory(_folder);
-        string program = MakeReachable(executable.Path);
+        string executablePath = MakeReachable(executable.Path);
         await WriteSettingsAsync(mode);
-        var info = new ProcessStartInfo("/bin/sh", ["-c", Serve, "serve", ServerAccount.ForRoot() ?? "", program, Path.Combine(_folder, "pgbouncer.ini")])
+        var info = new ProcessStartInfo("/bin/sh", ["-c", ServeScript, "serve", ServerAccount.ForRoot() ?? "", executablePath, Path.Combine(_folder, "pgbouncer.ini")])
         {
             WorkingDirectory = _folder,
             RedirectStandardInput = true,
@@ -99,7 +99,7 @@ public sealed class PgBouncer : IAsyncDisposable
         _process.ErrorDataReceived += (_, line) => _log.Add(line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
-        await UntilItAnswersAsync();
+        await WaitUntilReadyAsync();
     }
 
     /// <summary>
@@ -136,20 +136,20 @@ public sealed class PgBouncer : IAsyncDisposable
             """);
     }
 
-    private async Task UntilItAnswersAsync()
+    private async Task WaitUntilReadyAsync()
     {
-        using var limit = new CancellationTokenSource(s_limit);
+        using var timeout = new CancellationTokenSource(s_timeout);
         while (!_process!.HasExited)
         {
             try
             {
                 await using var connection = new NpgsqlConnection(ConnectionString + ";Pooling=false;Timeout=2");
-                await connection.OpenAsync(limit.Token);
+                await connection.OpenAsync(timeout.Token);
                 return;
             }
-            catch (NpgsqlException) when (!limit.IsCancellationRequested)
+            catch (NpgsqlException) when (!timeout.IsCancellationRequested)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(20), limit.Token);
+                await Task.Delay(TimeSpan.FromMilliseconds(20), timeout.Token);
             }
         }
         throw new InvalidOperationException($"pgbouncer did not start:\n{_log}");

@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Servers;
 public sealed class PostgresServer : RealServer
 {
     public PostgresServer()
-        : this(Found)
+        : this(Locate)
     {
     }
 
@@ -23,7 +23,7 @@ public sealed class PostgresServer : RealServer
     /// </summary>
     public static async Task<PostgresServer> StandbyOfAsync(PostgresServer primary)
     {
-        var standby = new PostgresServer(() => Found() with { Password = primary.Password });
+        var standby = new PostgresServer(() => Locate() with { Password = primary.Password });
         string data = Path.Combine(standby.Folder, "data");
         await primary.StopAsync();
         Directory.CreateDirectory(standby.Folder);
@@ -48,13 +48,13 @@ public sealed class PostgresServer : RealServer
         return await command.ExecuteScalarAsync();
     }
 
-    internal override async Task AskAsync(CancellationToken cancellation)
+    internal override async Task ProbeAsync(CancellationToken cancellation)
     {
         await using var connection = new NpgsqlConnection(ConnectionString + ";Pooling=false;Timeout=2");
         await connection.OpenAsync(cancellation);
     }
 
-    private protected override bool MeansNotYet(Exception exception) => exception is NpgsqlException;
+    private protected override bool IsNotReadyError(Exception exception) => exception is NpgsqlException;
 
-    private static LocalServer Found() => Programs.Need("postgres", () => LocalServer.Postgres(FreePorts.Next(), "election"));
+    private static LocalServer Locate() => Programs.Require("postgres", () => LocalServer.Postgres(FreePorts.Next(), "election"));
 }

@@ -9,9 +9,9 @@ namespace AspireElection.Stores.Tests.Servers;
 /// <remarks>
 /// As a collection fixture, it starts once per assembly. A test that injects faults starts a dedicated one.
 /// </remarks>
-public abstract class RealServer : IHarmedServer, IAsyncLifetime
+public abstract class RealServer : IFaultableServer, IAsyncLifetime
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(90);
     private readonly Lazy<LocalServer> _settings;
     private readonly LastLines _log = new();
     private FileStream? _inUse;
@@ -19,7 +19,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
     private bool _frozen;
 
     /// <param name="find">Called on first use, so that a missing server skips the test that uses it.</param>
-    private protected RealServer(Func<LocalServer> find) => _settings = new(() => find() with { Keep = true, Grace = TimeSpan.Zero });
+    private protected RealServer(Func<LocalServer> find) => _settings = new(() => find() with { KeepData = true, ShutdownGracePeriod = TimeSpan.Zero });
 
     public int Port => Settings.Port;
 
@@ -54,11 +54,11 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         // stopped.
         _inUse ??= new FileStream(
             Path.Combine(Settings.Folder, "in-use"), FileMode.OpenOrCreate, FileAccess.Read, FileShare.Read);
-        using var limit = new CancellationTokenSource(s_limit);
+        using var timeout = new CancellationTokenSource(s_timeout);
         for (int attempt = 1; ; attempt++)
         {
             StartProcess();
-            if (await AnswersAsync(limit.Token)) return;
+            if (await WaitUntilReadyAsync(timeout.Token)) return;
             // A server that was just killed may not have released its port or its memory yet.
             if (attempt == 3) throw new InvalidOperationException($"The server did not start:\n{_log}");
         }
@@ -70,8 +70,8 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         if (_process is null) return;
         Continue();
         if (!_process.HasExited) Signal.Send(_process.Id, Signal.Terminate);
-        using var limit = new CancellationTokenSource(s_limit);
-        await _process.WaitForExitAsync(limit.Token);
+        using var timeout = new CancellationTokenSource(s_timeout);
+        await _process.WaitForExitAsync(timeout.Token);
         _process.Dispose();
         _process = null;
     }
@@ -117,9 +117,9 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
     }
 
     /// <summary>Contacts the server once. An exception from its client means that it is not ready yet.</summary>
-    internal abstract Task AskAsync(CancellationToken cancellation);
+    internal abstract Task ProbeAsync(CancellationToken cancellation);
 
-    private protected abstract bool MeansNotYet(Exception exception);
+    private protected abstract bool IsNotReadyError(Exception exception);
 
     private void StartProcess()
     {
@@ -131,7 +131,7 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach ((string name, string value) in Settings.Variables) info.Environment[name] = value;
+        foreach ((string name, string value) in Settings.EnvironmentVariables) info.Environment[name] = value;
         _process = Process.Start(info)!;
         _process.OutputDataReceived += (_, line) => _log.Add(line.Data);
         _process.ErrorDataReceived += (_, line) => _log.Add(line.Data);
@@ -139,18 +139,18 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         _process.BeginErrorReadLine();
     }
 
-    private async Task<bool> AnswersAsync(CancellationToken limit)
+    private async Task<bool> WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         while (!_process!.HasExited)
         {
             try
             {
-                await AskAsync(limit);
+                await ProbeAsync(cancellationToken);
                 return true;
             }
-            catch (Exception exception) when (MeansNotYet(exception) && !limit.IsCancellationRequested)
+            catch (Exception exception) when (IsNotReadyError(exception) && !cancellationToken.IsCancellationRequested)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(20), limit);
+                await Task.Delay(TimeSpan.FromMilliseconds(20), cancellationToken);
             }
         }
         return false;
@@ -164,6 +164,6 @@ public abstract class RealServer : IHarmedServer, IAsyncLifetime
         string file = Path.Combine(Settings.Folder, "server.pid");
         if (_process is null or { HasExited: true } || !File.Exists(file)) return [];
         int server = int.Parse(File.ReadAllText(file), System.Globalization.CultureInfo.InvariantCulture);
-        return [server, .. LinuxProcess.Below(server)];
+        return [server, .. LinuxProcess.GetDescendants(server)];
     }
 }

@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Servers;
 public sealed class RedisServer : RealServer
 {
     public RedisServer()
-        : this(Found)
+        : this(Locate)
     {
     }
 
@@ -28,13 +28,13 @@ public sealed class RedisServer : RealServer
 
     /// <summary>Creates a node that can join a Redis Cluster.</summary>
     /// <param name="password">The password of the other nodes, or empty for the first node.</param>
-    public static RedisServer OfCluster(string password)
+    public static RedisServer CreateClusterNode(string password)
     {
-        var (found, bus) = (Found(), FreePorts.Next());
+        var (found, bus) = (Locate(), FreePorts.Next());
         return new RedisServer(() => found with { Password = password.Length > 0 ? password : found.Password, Flags = $"--cluster-enabled yes --cluster-port {bus}" }) { BusPort = bus };
     }
 
-    internal override async Task AskAsync(CancellationToken cancellation)
+    internal override async Task ProbeAsync(CancellationToken cancellation)
     {
         using var client = new TcpClient();
         await client.ConnectAsync("127.0.0.1", Port, cancellation);
@@ -46,7 +46,7 @@ public sealed class RedisServer : RealServer
         if (!reply.Contains("+PONG", StringComparison.Ordinal)) throw new IOException(reply);
     }
 
-    private static LocalServer Found() => Programs.Need("redis", () => LocalServer.Redis(FreePorts.Next()));
+    private static LocalServer Locate() => Programs.Require("redis", () => LocalServer.Redis(FreePorts.Next()));
 
-    private protected override bool MeansNotYet(Exception exception) => exception is SocketException or IOException;
+    private protected override bool IsNotReadyError(Exception exception) => exception is SocketException or IOException;
 }

@@ -93,7 +93,7 @@ public abstract class RespServer : IAsyncLifetime
     protected abstract string[] Command(string folder);
 
     protected static string Find(string package, string executable) =>
-        Programs.Need(package, () => OperatingSystem.IsLinux() ? ServerExecutable.Find(executable) : null).Path;
+        Programs.Require(package, () => OperatingSystem.IsLinux() ? ServerExecutable.Find(executable) : null).Path;
 
     private async Task<bool> RespondsAsync()
     {

@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Servers;
 /// <summary>The servers that the AppHost starts.</summary>
 public sealed class ServerTests
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(90);
 
     public static TheoryData<string> Kinds => ["redis", "postgres"];
 
@@ -24,7 +24,7 @@ public sealed class ServerTests
     public async Task A_server_exits_and_deletes_its_folder_when_its_owner_is_killed(string kind)
     {
         using Process owner = Process.Start("sleep", "120");
-        LocalServer server = Programs.Need(kind, () => kind == "redis" ? LocalServer.Redis(LoopbackPort.Free()) : LocalServer.Postgres(LoopbackPort.Free()))
+        LocalServer server = Programs.Require(kind, () => kind == "redis" ? LocalServer.Redis(LoopbackPort.Free()) : LocalServer.Postgres(LoopbackPort.Free()))
             with
         { OwnerProcessId = owner.Id };
         var info = new ProcessStartInfo(LocalServer.Command, server.Arguments)
@@ -33,15 +33,15 @@ public sealed class ServerTests
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach ((string name, string value) in server.Variables) info.Environment[name] = value;
+        foreach ((string name, string value) in server.EnvironmentVariables) info.Environment[name] = value;
         using Process process = Process.Start(info)!;
-        using var limit = new CancellationTokenSource(s_limit);
-        Task<string> output = process.StandardOutput.ReadToEndAsync(limit.Token);
-        Task<string> errors = process.StandardError.ReadToEndAsync(limit.Token);
-        while (!File.Exists(Path.Combine(server.Folder, "server.pid"))) await Task.Delay(TimeSpan.FromMilliseconds(20), limit.Token);
+        using var timeout = new CancellationTokenSource(s_timeout);
+        Task<string> output = process.StandardOutput.ReadToEndAsync(timeout.Token);
+        Task<string> errors = process.StandardError.ReadToEndAsync(timeout.Token);
+        while (!File.Exists(Path.Combine(server.Folder, "server.pid"))) await Task.Delay(TimeSpan.FromMilliseconds(20), timeout.Token);
 
         owner.Kill();
-        await process.WaitForExitAsync(limit.Token);
+        await process.WaitForExitAsync(timeout.Token);
 
         Assert.False(Directory.Exists(server.Folder));
         Assert.DoesNotContain(server.Password, await output + await errors + string.Join(' ', server.Arguments), StringComparison.Ordinal);
@@ -52,22 +52,22 @@ public sealed class ServerTests
     {
         await using var server = new RedisServer();
         string parent = Path.GetDirectoryName(server.Folder)!;
-        string left = Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-left-by-a-test")).FullName;
+        string leftover = Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-left-by-a-test")).FullName;
         string used = Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-used-by-a-test")).FullName;
-        string foreign = Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-foreign-to-a-test")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(left, "in-use"), "");
+        string unrelated = Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-foreign-to-a-test")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(leftover, "in-use"), "");
         await using (new FileStream(Path.Combine(used, "in-use"), FileMode.Create, FileAccess.ReadWrite, FileShare.None))
         {
-            foreach (string folder in new[] { left, used, foreign }) Directory.SetLastWriteTimeUtc(folder, DateTime.UnixEpoch);
+            foreach (string folder in new[] { leftover, used, unrelated }) Directory.SetLastWriteTimeUtc(folder, DateTime.UnixEpoch);
 
             await server.StartAsync();
 
-            Assert.False(Directory.Exists(left));
+            Assert.False(Directory.Exists(leftover));
             Assert.True(Directory.Exists(used));
-            Assert.True(Directory.Exists(foreign));
+            Assert.True(Directory.Exists(unrelated));
         }
         Directory.Delete(used, recursive: true);
-        Directory.Delete(foreign);
+        Directory.Delete(unrelated);
     }
 
     [Fact]
@@ -88,11 +88,11 @@ public sealed class ServerTests
         string cache = Directory.CreateTempSubdirectory("election-ports-").FullName;
         try
         {
-            Assert.True(PortClaim.TryTake(5081, cache));
-            Assert.False(PortClaim.TryTake(5081, cache));
-            Assert.True(PortClaim.TryTake(5080, cache));
+            Assert.True(PortClaim.TryReserve(5081, cache));
+            Assert.False(PortClaim.TryReserve(5081, cache));
+            Assert.True(PortClaim.TryReserve(5080, cache));
             // Service accounts may have an unusable home directory, such as HOME=/dev/null.
-            Assert.True(PortClaim.TryTake(5081, "/dev/null/.cache/aspire-election"));
+            Assert.True(PortClaim.TryReserve(5081, "/dev/null/.cache/aspire-election"));
         }
         finally
         {

@@ -6,7 +6,7 @@ using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using AspireElection.Platforms;
 using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 
 namespace AspireElection.Stores.Tests.Windows;
 
@@ -23,7 +23,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         var report = Path.Combine(wine.Scratch, "results.xml");
 
         using var runner = wine.Start(
-            Command.Built("Election.Tests"),
+            Command.AssemblyPath("Election.Tests"),
             [.. classes.SelectMany(type => new[] { "-class", type.FullName! }), "-trait-", "Run=all", "-result-xml", Wine.WindowsPath(report)],
             ("TIMING_BOUNDS", "0"));
 
@@ -109,7 +109,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     {
         database.Start();
         var connection = $"Host=127.0.0.1;Port={((IPEndPoint)database.LocalEndpoint).Port};Username=shop";
-        return wine.Start(Command.Built("NightlyJob"), [], ("ConnectionStrings__shop", connection), variable);
+        return wine.Start(Command.AssemblyPath("NightlyJob"), [], ("ConnectionStrings__shop", connection), variable);
     }
 
     /// <summary>Builds against the existing assemblies, so the checkout's build output stays untouched.</summary>

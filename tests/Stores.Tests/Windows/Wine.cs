@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using AspireElection.AppHost.Servers;
 using AspireElection.Stores.Tests.Deployment;
 using AspireElection.Tests.Machine;
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 
 namespace AspireElection.Stores.Tests.Windows;
 
@@ -60,7 +60,7 @@ public sealed class Wine : IAsyncDisposable
     public Task RequireAsync()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The tests run Wine on Linux only.");
-        Programs.Need("wine", () => FindOnPath("wineserver") is null ? null : FindOnPath("wine"));
+        Programs.Require("wine", () => FindOnPath("wineserver") is null ? null : FindOnPath("wine"));
         return _starting ??= StartSessionAsync();
     }
 

@@ -13,20 +13,20 @@ namespace AspireElection.Workers;
 /// <summary>Tests failing and modified migrations on a real database.</summary>
 public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<PostgresServer>
 {
-    private static readonly SqlMigration Sound = new("0001_good.sql", "CREATE TABLE good (id int); INSERT INTO good VALUES (1)");
+    private static readonly SqlMigration ValidMigration = new("0001_good.sql", "CREATE TABLE good (id int); INSERT INTO good VALUES (1)");
 
     [Fact]
     public async Task A_failed_migration_is_rolled_back_and_the_next_leader_retries_it()
     {
         using var folder = new LockFolder();
         var broken = new SqlMigration("0002_next.sql", "CREATE TABLE half (id int); SELECT nothing FROM nowhere");
-        var failed = await LeadAsync(folder, "retried", [Sound, broken]);
+        var failed = await LeadAsync(folder, "retried", [ValidMigration, broken]);
         Assert.Equal("failed", failed.State);
         Assert.Equal("0002_next.sql: relation \"nowhere\" does not exist (42P01)", failed.LastError);
         Assert.Equal(1L, await postgres.QueryAsync("SELECT count(*) FROM good"));
         Assert.Equal(DBNull.Value, await postgres.QueryAsync("SELECT to_regclass('half')::text"));
 
-        var done = await LeadAsync(folder, "retried", [Sound, broken with { Sql = "CREATE TABLE half (id int)" }]);
+        var done = await LeadAsync(folder, "retried", [ValidMigration, broken with { Sql = "CREATE TABLE half (id int)" }]);
         Assert.Equal("done", done.State);
         Assert.Null(done.LastError);
         Assert.Equal(2, done.Runs);
@@ -41,9 +41,9 @@ public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<Pos
         using var folder = new LockFolder();
         var file = new SqlMigration("0100_changed.sql", "CREATE TABLE changed (id int)");
         Assert.Equal("done", (await LeadAsync(folder, "changed", [file])).State);
-        var refused = await LeadAsync(folder, "changed", [file with { Sql = "CREATE TABLE other (id int)" }]);
-        Assert.Equal("failed", refused.State);
-        Assert.StartsWith("0100_changed.sql was changed after it had been applied", refused.LastError, StringComparison.Ordinal);
+        var rejected = await LeadAsync(folder, "changed", [file with { Sql = "CREATE TABLE other (id int)" }]);
+        Assert.Equal("failed", rejected.State);
+        Assert.StartsWith("0100_changed.sql was changed after it had been applied", rejected.LastError, StringComparison.Ordinal);
         Assert.Equal(DBNull.Value, await postgres.QueryAsync("SELECT to_regclass('other')::text"));
     }
 

@@ -11,7 +11,7 @@ namespace AspireElection.Workers;
 /// </summary>
 public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncLifetime
 {
-    private const string Lease = "5s";
+    private const string LeaseDuration = "5s";
 
     private readonly WorkerProcesses _workers = [];
     private readonly string _election = $"records-{Guid.NewGuid():N}";
@@ -28,13 +28,13 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     [Fact, FullTier]
     public async Task Node_records_stay_accurate_while_nodes_join_lead_crash_and_leave()
     {
-        using var over = new CancellationTokenSource();
-        var watching = WatchAsync(over.Token);
+        using var stopWatching = new CancellationTokenSource();
+        var watching = WatchAsync(stopWatching.Token);
         var first = Start("n2");
-        await first.ListensAsync();
+        await first.WaitUntilListeningAsync();
         await UntilAsync("the first node is the leader", r => r is [{ Id: "n2", Status: "leader", Priority: 0 }]);
         var second = Start("n1");
-        await second.ListensAsync();
+        await second.WaitUntilListeningAsync();
         await UntilAsync("a node with equal priority joins as a follower", r => r is [{ Id: "n1", Status: "follower" }, { Id: "n2", Status: "leader" }] && r[0].Term == r[1].Term);
         var records = await ReadAsync();
         Assert.All(records, r => Assert.Equal((TermOf(first), true, true), (r.Term, r.Created <= r.LastHeartbeat, r.LastHeartbeat <= r.Updated)));
@@ -47,9 +47,9 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         Assert.Equal(records[0].Created, (await ReadAsync())[0].Created);
 
         second.Stop();
-        Assert.Equal(0, await second.EndAsync());
+        Assert.Equal(0, await second.WaitForExitAsync());
         Assert.Empty(await ReadAsync());
-        await over.CancelAsync();
+        await stopWatching.CancelAsync();
         Assert.True(await watching > 50, "The table was not polled continuously.");
     }
 
@@ -62,8 +62,8 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         }
     }
 
-    private WorkerProcess Start(string id) => _workers.Own(new WorkerProcess(
-        string.Empty, $"NODE_ID={id}", $"DATABASE_URL={Url}", "NODE_PRIORITY=0", $"LOCK_NAME={_election}", $"LEASE_DURATION={Lease}"));
+    private WorkerProcess Start(string id) => _workers.Track(new WorkerProcess(
+        string.Empty, $"NODE_ID={id}", $"DATABASE_URL={Url}", "NODE_PRIORITY=0", $"LOCK_NAME={_election}", $"LEASE_DURATION={LeaseDuration}"));
 
     private async Task<List<Record>> ReadAsync()
     {
@@ -92,27 +92,27 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     }
 
     /// <summary>Polls the table, asserts that it never shows two leaders, and returns the number of reads.</summary>
-    private async Task<int> WatchAsync(CancellationToken over)
+    private async Task<int> WatchAsync(CancellationToken stopWatching)
     {
-        var looks = 0;
-        for (; !over.IsCancellationRequested; looks++)
+        var reads = 0;
+        for (; !stopWatching.IsCancellationRequested; reads++)
         {
             var records = await ReadAsync();
             Assert.True(records.Count(r => r.Status == "leader") <= 1, string.Join('\n', records));
             await Task.Delay(5, CancellationToken.None);
         }
 
-        return looks;
+        return reads;
     }
 
-    private async Task UntilAsync(string what, Predicate<List<Record>> holds)
+    private async Task UntilAsync(string description, Predicate<List<Record>> condition)
     {
         List<Record> records = [];
-        await Wait.UntilAsync(async () => holds(records = await ReadAsync()), what, () => $"The table contains:\n{string.Join('\n', records)}", TimeSpan.FromMinutes(1));
+        await Wait.UntilAsync(async () => condition(records = await ReadAsync()), description, () => $"The table contains:\n{string.Join('\n', records)}", TimeSpan.FromMinutes(1));
     }
 
     private static long TermOf(WorkerProcess worker) =>
-        EventLine.Parse(worker.Output.LastOrDefault(l => l.Contains(EventLine.Became, StringComparison.Ordinal)) ?? string.Empty)?.Term ?? -1;
+        EventLine.Parse(worker.Output.LastOrDefault(l => l.Contains(EventLine.BecameLeader, StringComparison.Ordinal)) ?? string.Empty)?.Term ?? -1;
 
     private sealed record Record(
         string Id, string Status, long Term, int Priority, DateTime LastHeartbeat, DateTime Created, DateTime Updated);

@@ -11,22 +11,22 @@ namespace AspireElection.Workers;
 /// Runs workers of an earlier release and of the current one side by side on one store, as in a rolling update or its
 /// rollback.
 /// </summary>
-/// <param name="toNew">
+/// <param name="isUpgrade">
 /// Whether the new version replaces the old one. In both directions, leadership passes from each version to the other.
 /// </param>
-public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
+public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly WorkerProcesses _started = [];
     private readonly Dictionary<string, WorkerProcess> _running = [];
     private readonly Dictionary<WorkerProcess, TimeSpan> _killedAt = [];
-    private Ground? _ground;
+    private Testbed? _environment;
 
-    public static TheoryData<string> LatestStores => [.. Fault.Everywhere];
+    public static TheoryData<string> LatestStores => [.. Fault.AllStores];
 
-    public static TheoryData<string> FirstStores => [.. Fault.Everywhere.Except(["kubernetes"])];
+    public static TheoryData<string> FirstStores => [.. Fault.AllStores.Except(["kubernetes"])];
 
     [Theory, MemberData(nameof(LatestStores))]
     public Task A_rolling_update_with_the_latest_release_never_has_two_leaders(string store) => UpdateAsync(EarlierRelease.Latest, store);
@@ -37,39 +37,39 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
     private async Task UpdateAsync(string commit, string store)
     {
         var (old, current) = (await EarlierRelease.WorkerAsync(commit), Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
-        var (going, coming) = toNew ? (old, current) : (current, old);
-        await (_ground = Ground.Of(store)).StartAsync();
+        var (outgoing, incoming) = isUpgrade ? (old, current) : (current, old);
+        await (_environment = Testbed.Create(store)).StartAsync();
         string[] nodes = ["n1", "n2", "n3"];
-        await Task.WhenAll(nodes.Select(node => StartAsync(node, going)));
-        var leader = await AgreedLeaderAsync();
-        var runs = await RunsAboveAsync(0);
+        await Task.WhenAll(nodes.Select(node => StartAsync(node, outgoing)));
+        var leader = await WaitForAgreedLeaderAsync();
+        var runs = await WaitForMoreRunsAsync(0);
 
         // The first worker of the incoming version has a higher priority, so leadership is handed over to it.
         var first = nodes.First(node => node != leader);
         await StopAsync(first);
-        await StartAsync(first, coming, priority: 1);
-        await AgreedLeaderAsync(first);
-        runs = await RunsAboveAsync(runs);
+        await StartAsync(first, incoming, priority: 1);
+        await WaitForAgreedLeaderAsync(first);
+        runs = await WaitForMoreRunsAsync(runs);
 
         // Killing that worker fails leadership back over to the outgoing version.
         await KillAsync(first);
-        leader = await AgreedLeaderAsync();
-        runs = await RunsAboveAsync(runs);
+        leader = await WaitForAgreedLeaderAsync();
+        runs = await WaitForMoreRunsAsync(runs);
 
-        await StartAsync(first, coming);
-        await AgreedLeaderAsync();
+        await StartAsync(first, incoming);
+        await WaitForAgreedLeaderAsync();
         var second = nodes.Single(node => node != first && node != leader);
         await StopAsync(second);
-        await StartAsync(second, coming);
-        await AgreedLeaderAsync();
+        await StartAsync(second, incoming);
+        await WaitForAgreedLeaderAsync();
         await StopAsync(leader);
-        await AgreedLeaderAsync();
-        await RunsAboveAsync(runs);
+        await WaitForAgreedLeaderAsync();
+        await WaitForMoreRunsAsync(runs);
 
-        var reigns = _started.SelectMany(ReignsOf).OrderBy(reign => reign.Term).ToList();
-        Assert.True(reigns.Count >= 4, _started.Printed());
-        foreach (var (one, next) in reigns.Zip(reigns.Skip(1)))
-            Assert.True(next.Term > one.Term && next.Begin >= one.End, $"Term {next.Term} started before term {one.Term} had ended.\n{_started.Printed()}");
+        var periods = _started.SelectMany(GetLeadershipPeriods).OrderBy(period => period.Term).ToList();
+        Assert.True(periods.Count >= 4, _started.GetOutput());
+        foreach (var (one, next) in periods.Zip(periods.Skip(1)))
+            Assert.True(next.Term > one.Term && next.Begin >= one.End, $"Term {next.Term} started before term {one.Term} had ended.\n{_started.GetOutput()}");
     }
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -77,23 +77,23 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await _started.DisposeAsync();
-        if (_ground is not null)
-            await _ground.DisposeAsync();
+        if (_environment is not null)
+            await _environment.DisposeAsync();
         _http.Dispose();
     }
 
     private Task StartAsync(string node, string worker, int priority = 0)
     {
-        var flags = $"--store {_ground!.Store} --lock-name {Ground.Election} --node-id {node} --priority {priority} --lease-duration 3s {_ground.Flags}";
-        _running[node] = _started.Own(new WorkerProcess(new ProcessStartInfo("dotnet", $"\"{worker}\" {flags}"), _ground.Variables(_ground.Server?.Port ?? 0)));
-        return _running[node].ListensAsync();
+        var flags = $"--store {_environment!.Store} --lock-name {Testbed.Election} --node-id {node} --priority {priority} --lease-duration 3s {_environment.Flags}";
+        _running[node] = _started.Track(new WorkerProcess(new ProcessStartInfo("dotnet", $"\"{worker}\" {flags}"), _environment.Variables(_environment.Server?.Port ?? 0)));
+        return _running[node].WaitUntilListeningAsync();
     }
 
     private async Task StopAsync(string node)
     {
         _running.Remove(node, out var worker);
         worker!.Stop();
-        Assert.Equal(0, await worker.EndAsync());
+        Assert.Equal(0, await worker.WaitForExitAsync());
     }
 
     private async Task KillAsync(string node)
@@ -101,20 +101,20 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
         _running.Remove(node, out var worker);
         _killedAt[worker!] = RunClock.Now;
         Signal.Send(worker!.Id, Signal.Kill);
-        await worker.EndAsync();
+        await worker.WaitForExitAsync();
     }
 
     /// <summary>Waits until there is one leader, all workers agree on it, and every worker lists all members.</summary>
-    private async Task<string> AgreedLeaderAsync(string? wanted = null)
+    private async Task<string> WaitForAgreedLeaderAsync(string? expected = null)
     {
-        View[] views = [];
-        await UntilAsync($"all workers follow {wanted ?? "the same leader"}", async () =>
+        ElectionView[] views = [];
+        await UntilAsync($"all workers follow {expected ?? "the same leader"}", async () =>
         {
-            views = await AskAllAsync<View>("election");
+            views = await QueryAllAsync<ElectionView>("election");
             return views.Where(view => view.IsLeader).ToList() is [var leader]
-                && leader.NodeId == (wanted ?? leader.NodeId)
+                && leader.NodeId == (expected ?? leader.NodeId)
                 && views.All(view => view.Term == leader.Term && view.Leader?.NodeId == leader.NodeId)
-                && views.All(view => views.All(other => view.Members.Contains(new Listed(other.NodeId, other.InstanceId))));
+                && views.All(view => views.All(other => view.Members.Contains(new NodeReference(other.NodeId, other.InstanceId))));
         });
         return views.Single(view => view.IsLeader).NodeId;
     }
@@ -123,12 +123,12 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
     /// Waits until a job's run count increases. Each version must read the job state that the other persisted and
     /// continue its count.
     /// </summary>
-    private async Task<long> RunsAboveAsync(long before)
+    private async Task<long> WaitForMoreRunsAsync(long before)
     {
         var runs = 0L;
         await UntilAsync($"a job has run more than {before} times", async () =>
         {
-            runs = (await AskAllAsync<Job>("jobs")).Where(job => job.Name == "alerts").Select(job => job.Runs).DefaultIfEmpty(before).Min();
+            runs = (await QueryAllAsync<Job>("jobs")).Where(job => job.Name == "alerts").Select(job => job.Runs).DefaultIfEmpty(before).Min();
             Assert.True(runs >= before, $"The run count decreased from {before} to {runs}.");
             return runs > before;
         });
@@ -138,36 +138,36 @@ public abstract class RollingUpdateTests(bool toNew) : IAsyncLifetime
     /// <summary>
     /// Queries a route on all running workers. Returns an empty array if any of them cannot reach the store.
     /// </summary>
-    private async Task<T[]> AskAllAsync<T>(string route)
+    private async Task<T[]> QueryAllAsync<T>(string route)
     {
         try
         {
             return [.. (await Task.WhenAll(_running.Values.Select(w => _http.GetFromJsonAsync<T[]>($"{w.Address}/{route}")))).SelectMany(all => all!)];
         }
-        catch (HttpRequestException refused) when (refused.StatusCode is HttpStatusCode.ServiceUnavailable)
+        catch (HttpRequestException exception) when (exception.StatusCode is HttpStatusCode.ServiceUnavailable)
         {
             return [];
         }
     }
 
-    private Task UntilAsync(string what, Func<Task<bool>> holds) => Wait.UntilAsync(holds, what, _started.Printed, Limit);
+    private Task UntilAsync(string description, Func<Task<bool>> condition) => Wait.UntilAsync(condition, description, _started.GetOutput, WaitTimeout);
 
-    private IEnumerable<(long Term, TimeSpan Begin, TimeSpan End)> ReignsOf(WorkerProcess worker)
+    private IEnumerable<(long Term, TimeSpan Begin, TimeSpan End)> GetLeadershipPeriods(WorkerProcess worker)
     {
-        var events = worker.Output.Select(EventLine.Parse).OfType<EventLine>().ToLookup(line => line.What);
+        var events = worker.Output.Select(EventLine.Parse).OfType<EventLine>().ToLookup(line => line.Kind);
         var ends = events[EventLine.Lost].ToDictionary(lost => lost.Term, lost => lost.At);
         var last = _killedAt.GetValueOrDefault(worker, TimeSpan.MaxValue);
-        return events[EventLine.Became].Select(began => (began.Term, began.At, ends.GetValueOrDefault(began.Term, last)));
+        return events[EventLine.BecameLeader].Select(became => (became.Term, became.At, ends.GetValueOrDefault(became.Term, last)));
     }
 
-    private sealed record View(string NodeId, string InstanceId, bool IsLeader, long Term, Listed? Leader, Listed[] Members);
+    private sealed record ElectionView(string NodeId, string InstanceId, bool IsLeader, long Term, NodeReference? Leader, NodeReference[] Members);
 
-    private sealed record Listed(string NodeId, string? InstanceId);
+    private sealed record NodeReference(string NodeId, string? InstanceId);
 
     private sealed record Job([property: JsonPropertyName("job")] string Name, long Runs);
 }
 
-public sealed class ForwardRollingUpdateTests() : RollingUpdateTests(toNew: true);
+public sealed class ForwardRollingUpdateTests() : RollingUpdateTests(isUpgrade: true);
 
 [FullTier]
-public sealed class BackwardRollingUpdateTests() : RollingUpdateTests(toNew: false);
+public sealed class BackwardRollingUpdateTests() : RollingUpdateTests(isUpgrade: false);

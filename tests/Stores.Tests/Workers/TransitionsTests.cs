@@ -14,8 +14,8 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
 {
     private const string AdminToken = "transitions-admin-token";
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(6);
-    private static readonly string[] Order = ["silence", "drain", "release", "grant", "first job"];
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(6);
+    private static readonly string[] StepOrder = ["silence", "drain", "release", "grant", "first job"];
 
     [Theory]
     [InlineData("redis", "died", Traits = ["Run", "all"])]
@@ -32,40 +32,40 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         await using var processes = new WorkerProcesses();
         var workers = new Dictionary<string, WorkerProcess>();
         foreach (var id in (string[])["n1", "n2", "n3"])
-            workers[id] = processes.Own(Start(kind, election, id, $"--replace-dead {reason == "died"} --replace-disconnected {reason == "disconnected" || kind == "postgres"}"));
-        await Task.WhenAll(processes.Select(p => p.ListensAsync()));
+            workers[id] = processes.Track(Start(kind, election, id, $"--replace-dead {reason == "died"} --replace-disconnected {reason == "disconnected" || kind == "postgres"}"));
+        await Task.WhenAll(processes.Select(p => p.WaitUntilListeningAsync()));
         await Wait.UntilAsync(async () => (await store.ListAsync(election, default)).Count == 3, "three members");
-        var first = (await CompleteAsync(store, election, 1))[0];
+        var first = (await WaitForTransitionsAsync(store, election, 1))[0];
         Assert.Equal(("first", 0, null, null), (first.Reason, first.PreviousTerm, first.PreviousNode, first.LeaderlessMs));
 
         await ResignAsync(workers[first.Node], election);
-        var second = (await CompleteAsync(store, election, 2))[1];
+        var second = (await WaitForTransitionsAsync(store, election, 2))[1];
         // The reason is written concurrently with the drain, so an instant drain can complete first.
         Assert.Contains(second.Reason, (string[])["resigned", "released"]);
         Assert.Equal((first.Term, first.Node), (second.PreviousTerm, second.PreviousNode));
-        Plausible(second, "grant", "first job");
+        AssertPlausible(second, "grant", "first job");
 
-        await Task.WhenAll(workers.Values.Select(w => SeesAsync(w, second.Term)));
+        await Task.WhenAll(workers.Values.Select(w => WaitForObservedTermAsync(w, second.Term)));
         if (reason == "disconnected")
             await UntilSeenConnectedAsync(connection, election, second.Term);
         Signal.Send(workers[second.Node].Id, Signal.Kill);
-        var third = (await CompleteAsync(store, election, 3))[2];
+        var third = (await WaitForTransitionsAsync(store, election, 3))[2];
         // The other follower may hand the lease to the successor before the successor itself detects the closed
         // connection.
         Assert.Contains(third.Reason, reason == "disconnected" ? [reason, "released"] : (string[])[reason]);
         Assert.Equal((second.Term, second.Node), (third.PreviousTerm, third.PreviousNode));
-        Plausible(third, kind == "redis" && reason == "expired" ? ["silence", "grant", "first job"] : ["grant", "first job"]);
+        AssertPlausible(third, kind == "redis" && reason == "expired" ? ["silence", "grant", "first job"] : ["grant", "first job"]);
         Assert.NotEqual(second.Node, third.Node);
     }
 
-    private void Plausible(Transition transition, params string[] steps)
+    private void AssertPlausible(Transition transition, params string[] steps)
     {
         output.WriteLine($"{transition.Reason}, leaderless {transition.LeaderlessMs} ms: {string.Join(", ", transition.Steps.Select(s => $"{s.Name} {s.Ms}"))}");
         var names = transition.Steps.Select(s => s.Name).ToList();
         Assert.Empty(steps.Except(names));
-        Assert.Equal(Order.Where(names.Contains), names);
-        Assert.All(transition.Steps, s => Assert.InRange(s.Ms, 0, Lease.TotalMilliseconds * 5));
-        Assert.InRange(transition.LeaderlessMs!.Value, double.Epsilon, Lease.TotalMilliseconds * 5);
+        Assert.Equal(StepOrder.Where(names.Contains), names);
+        Assert.All(transition.Steps, s => Assert.InRange(s.Ms, 0, LeaseDuration.TotalMilliseconds * 5));
+        Assert.InRange(transition.LeaderlessMs!.Value, double.Epsilon, LeaseDuration.TotalMilliseconds * 5);
         Assert.True(transition.Term > transition.PreviousTerm);
     }
 
@@ -73,7 +73,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     /// Waits until there are at least <paramref name="count"/> transitions and the last one includes its "first job"
     /// step.
     /// </summary>
-    private static async Task<IReadOnlyList<Transition>> CompleteAsync(IElectionStore store, string election, int count)
+    private static async Task<IReadOnlyList<Transition>> WaitForTransitionsAsync(IElectionStore store, string election, int count)
     {
         IReadOnlyList<Transition> all = [];
         await Wait.UntilAsync(
@@ -88,16 +88,16 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     /// </summary>
     private static async Task UntilSeenConnectedAsync(ConnectionMultiplexer connection, string election, long term)
     {
-        var keys = connection.GetDatabase();
-        await Wait.UntilAsync(async () => await keys.SortedSetLengthAsync($"election:{{{election}}}:line") == 2, "both followers are in the wait queue");
-        var told = await ToldAsync();
-        await Wait.UntilAsync(async () => await ToldAsync() >= told + 2, "two renewals");
+        var database = connection.GetDatabase();
+        await Wait.UntilAsync(async () => await database.SortedSetLengthAsync($"election:{{{election}}}:line") == 2, "both followers are in the wait queue");
+        var sequence = await ReadSequenceAsync();
+        await Wait.UntilAsync(async () => await ReadSequenceAsync() >= sequence + 2, "two renewals");
         await connection.UntilSeenConnectedAsync(election, term);
 
-        async Task<long> ToldAsync() => (long)await keys.HashGetAsync($"election:{{{election}}}:term", "seq");
+        async Task<long> ReadSequenceAsync() => (long)await database.HashGetAsync($"election:{{{election}}}:term", "seq");
     }
 
-    private static async Task SeesAsync(WorkerProcess worker, long term)
+    private static async Task WaitForObservedTermAsync(WorkerProcess worker, long term)
     {
         using var http = new HttpClient();
         await Wait.UntilAsync(
@@ -110,12 +110,12 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{leader.Address}/election/{election}/resign");
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", AdminToken);
-        using var answer = await http.SendAsync(request);
-        answer.EnsureSuccessStatusCode();
+        using var response = await http.SendAsync(request);
+        response.EnsureSuccessStatusCode();
     }
 
     private WorkerProcess Start(string kind, string election, string id, string flags) => new(
-        $"--store {kind} --lock-name {election} --node-id {id} --lease-duration {Lease.TotalSeconds}s {flags}",
+        $"--store {kind} --lock-name {election} --node-id {id} --lease-duration {LeaseDuration.TotalSeconds}s {flags}",
         $"ConnectionStrings__{kind}={(kind == "redis" ? redis.ConnectionString : postgres.ConnectionString)}",
         $"ELECTION_ADMIN_TOKEN={AdminToken}");
 }

@@ -17,7 +17,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     {
         var flags = $"--store {store} --lock-name jobs-{store} --lease-duration 5s";
         await using var first = await StartAsync($"{flags} --node-id n1");
-        await first.LeadsAsync();
+        await first.WaitUntilLeaderAsync();
         await UntilJobAsync(first, "cache-warming", j => j.GetProperty("runs").GetInt64() > 0);
         var term = (await first.ElectionAsync()).GetProperty("term").GetInt64();
         Assert.Equal("done", (await first.JobAsync("migrations")).GetProperty("state").GetString());
@@ -32,9 +32,9 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         }
 
         await using var second = await StartAsync($"{flags} --node-id n2");
-        await second.UntilMembersAsync(2);
+        await second.WaitForMembersAsync(2);
         await first.StopAsync();
-        await second.LeadsAsync();
+        await second.WaitUntilLeaderAsync();
         await UntilJobAsync(second, "stale-members", j => j.GetProperty("lastNode").GetString() == "n2");
         Assert.Equal(applied, await postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations"));
         var migrations = await second.JobAsync("migrations");
@@ -53,12 +53,12 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     }
 
     [Fact]
-    public Task A_worker_waits_for_PostgreSQL_that_is_unavailable_at_startup() => WaitForAsync("postgres");
+    public Task A_worker_waits_for_PostgreSQL_that_is_unavailable_at_startup() => AssertWaitsForServerAsync("postgres");
 
     [Fact, FullTier]
-    public Task A_worker_waits_for_Redis_that_is_unavailable_at_startup() => WaitForAsync("redis");
+    public Task A_worker_waits_for_Redis_that_is_unavailable_at_startup() => AssertWaitsForServerAsync("redis");
 
-    private static async Task WaitForAsync(string store)
+    private static async Task AssertWaitsForServerAsync(string store)
     {
         await using RealServer server = store == "redis" ? new RedisServer() : new PostgresServer();
         var stopwatch = Stopwatch.StartNew();
@@ -67,14 +67,14 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(3), stopwatch.Elapsed, "The first HTTP response");
         await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
-        var (_, why) = await worker.GetAsync("/health");
-        Assert.StartsWith($"Unhealthy; the store {store} was not reached for ", why, StringComparison.Ordinal);
-        Assert.DoesNotContain(server.Password, why, StringComparison.Ordinal);
+        var (_, healthText) = await worker.GetAsync("/health");
+        Assert.StartsWith($"Unhealthy; the {store} store has been unavailable for ", healthText, StringComparison.Ordinal);
+        Assert.DoesNotContain(server.Password, healthText, StringComparison.Ordinal);
         Assert.Equal(503, (await worker.GetAsync("/jobs")).Status);
         Assert.Equal(200, (await worker.GetAsync("/alive")).Status);
 
         await server.StartAsync();
-        await worker.LeadsAsync();
+        await worker.WaitUntilLeaderAsync();
         Assert.Equal((200, "Healthy\n"), await worker.GetAsync("/health"));
     }
 
@@ -87,12 +87,12 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await server.StartAsync();
         await using var worker = new WorkerProcess(
             "--node-id n1 --lease-duration 60s", $"ConnectionStrings__{store}={server.ConnectionString}");
-        await worker.ListensAsync();
+        await worker.WaitUntilListeningAsync();
         await Wait.UntilAsync(() => worker.BecameLeader, "the worker becomes the leader");
         server.Freeze();
         var stopwatch = Stopwatch.StartNew();
         worker.Stop();
-        Assert.Equal(0, await worker.EndAsync());
+        Assert.Equal(0, await worker.WaitForExitAsync());
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(6), stopwatch.Elapsed, "The shutdown");
         Assert.Contains(worker.Output, l => l.EndsWith("reason=stopped", StringComparison.Ordinal));
         Assert.DoesNotContain(worker.Errors.Concat(worker.Output), l => l.Contains(server.Password, StringComparison.Ordinal));
@@ -101,20 +101,20 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     [Fact]
     public async Task A_lease_duration_below_the_etcd_minimum_exits_with_a_configuration_error()
     {
-        await using var etcd = EtcdServer.WithUsualTimes();
+        await using var etcd = EtcdServer.WithDefaultTiming();
         // The worker starts before etcd. It waits for the server as usual, and detects the error once it connects.
         await using var worker = new WorkerProcess("--node-id n1", $"ConnectionStrings__etcd={etcd.ConnectionString}", "LEASE_DURATION=800ms");
-        await worker.ListensAsync();
+        await worker.WaitUntilListeningAsync();
         await etcd.StartAsync();
-        Assert.Equal(2, await worker.EndAsync());
+        Assert.Equal(2, await worker.WaitForExitAsync());
         Assert.Contains(worker.Errors, l =>
             l.StartsWith($"LEASE_DURATION is '800ms': etcd 127.0.0.1:{etcd.Port} grants no lease below 2 s", StringComparison.Ordinal) &&
-            l.EndsWith("raise that to at least 2 s, or lower its --election-timeout", StringComparison.Ordinal));
+            l.EndsWith("increase the lease duration to at least 2 s, or lower etcd's --election-timeout", StringComparison.Ordinal));
     }
 
     private Task<WorkerInProcess> StartAsync(string flags) => WorkerInProcess.StartAsync(
         flags, $"ConnectionStrings__redis={redis.ConnectionString}", $"ConnectionStrings__postgres={postgres.ConnectionString}");
 
-    private static Task UntilJobAsync(WorkerInProcess worker, string job, Func<JsonElement, bool> holds) => Wait.UntilAsync(
-        async () => (await worker.GetAsync("/jobs")).Status == 200 && holds(await worker.JobAsync(job)), $"the state of {job}", within: TimeSpan.FromMinutes(1));
+    private static Task UntilJobAsync(WorkerInProcess worker, string job, Func<JsonElement, bool> condition) => Wait.UntilAsync(
+        async () => (await worker.GetAsync("/jobs")).Status == 200 && condition(await worker.JobAsync(job)), $"the state of {job}", within: TimeSpan.FromMinutes(1));
 }

@@ -11,59 +11,59 @@ namespace AspireElection.Dashboard.Drills;
 /// </summary>
 internal sealed class AdminSession(PageSettings settings)
 {
-    private const int MostLinks = 16;
+    private const int MaxUnusedLinks = 16;
 
-    private readonly string _key = NewSecret();
+    private readonly string _key = CreateSecret();
     private readonly Lock _gate = new();
 
     /// <summary>The tokens of unused admin links, oldest first.</summary>
-    private readonly List<string> _unused = settings.Admin.Page is { } token ? [token] : [];
+    private readonly List<string> _unusedTokens = settings.Admin.Page is { } token ? [token] : [];
 
     /// <summary>Whether admin access is configured, by both tokens or by an authorization policy.</summary>
-    public bool IsOffered => settings.Policy is not null || settings.Admin.Missing.Count == 0;
+    public bool IsEnabled => settings.Policy is not null || settings.Admin.Missing.Count == 0;
 
     /// <summary>Whether <paramref name="key"/> is the admin key, which is valid until this process exits.</summary>
-    public bool Has(string? key) => IsOffered && key is not null && Same(key, _key);
+    public bool IsValidKey(string? key) => IsEnabled && key is not null && SecretsEqual(key, _key);
 
     /// <summary>
     /// Exchanges the token of an admin link for the key. Returns null if the token is wrong or already used.
     /// </summary>
-    public string? Open(string? token)
+    public string? Redeem(string? token)
     {
-        if (!IsOffered || token is null)
+        if (!IsEnabled || token is null)
             return null;
         lock (_gate)
-            return _unused.RemoveAll(t => Same(t, token)) > 0 ? _key : null;
+            return _unusedTokens.RemoveAll(t => SecretsEqual(t, token)) > 0 ? _key : null;
     }
 
     /// <summary>Returns the key if a policy is configured and the user satisfies it; otherwise null.</summary>
-    public async Task<string?> KeyOfAsync(HttpContext http) => settings.Policy is not null && await PassesAsync(http) ? _key : null;
+    public async Task<string?> GetKeyAsync(HttpContext http) => settings.Policy is not null && await SatisfiesPolicyAsync(http) ? _key : null;
 
     /// <summary>Whether the request has the key and its user still satisfies the policy, if there is one.</summary>
-    public async Task<bool> MayAsync(HttpContext http, string? key) => Has(key) && await PassesAsync(http);
+    public async Task<bool> IsAuthorizedAsync(HttpContext http, string? key) => IsValidKey(key) && await SatisfiesPolicyAsync(http);
 
-    private async Task<bool> PassesAsync(HttpContext http) => settings.Policy is not { } policy
+    private async Task<bool> SatisfiesPolicyAsync(HttpContext http) => settings.Policy is not { } policy
         || (await http.RequestServices.GetRequiredService<IAuthorizationService>().AuthorizeAsync(http.User, policy)).Succeeded;
 
     /// <summary>Creates the token of a new admin link for another browser.</summary>
-    public string NewLink()
+    public string CreateLinkToken()
     {
-        var token = NewSecret();
+        var token = CreateSecret();
         lock (_gate)
         {
-            _unused.Add(token);
-            if (_unused.Count > MostLinks)
-                _unused.RemoveAt(0);
+            _unusedTokens.Add(token);
+            if (_unusedTokens.Count > MaxUnusedLinks)
+                _unusedTokens.RemoveAt(0);
         }
 
         return token;
     }
 
-    private static string NewSecret() => RandomNumberGenerator.GetHexString(64, lowercase: true);
+    private static string CreateSecret() => RandomNumberGenerator.GetHexString(64, lowercase: true);
 
     /// <summary>
     /// Compares hashes in constant time, so timing reveals neither the content nor the length of a secret.
     /// </summary>
-    private static bool Same(string one, string other) => CryptographicOperations.FixedTimeEquals(
+    private static bool SecretsEqual(string one, string other) => CryptographicOperations.FixedTimeEquals(
         SHA256.HashData(Encoding.UTF8.GetBytes(one)), SHA256.HashData(Encoding.UTF8.GetBytes(other)));
 }

@@ -4,11 +4,11 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>The most recent drills and their results, newest first. They are kept in memory only.</summary>
-internal sealed class DrillList(Watches watches)
+internal sealed class DrillList(ElectionMonitors monitors)
 {
-    public const int Most = 20;
+    public const int Capacity = 20;
 
-    private const int MostUnderWay = 8;
+    private const int MaxRunning = 8;
 
     private readonly Lock _gate = new();
     private ImmutableList<DrillRun> _drills = [];
@@ -24,17 +24,17 @@ internal sealed class DrillList(Watches watches)
     {
         lock (_gate)
         {
-            if (_drills.Count(d => d.State is DrillState.Asked or DrillState.Watched) >= MostUnderWay)
+            if (_drills.Count(d => d.State is DrillState.Asked or DrillState.Watched) >= MaxRunning)
                 return null;
             drill = drill with { Number = ++_count };
             var kept = _drills.Insert(0, drill);
             // A running drill is never evicted, because its result has yet to be stored.
-            if (kept.Count > Most)
+            if (kept.Count > Capacity)
                 kept = kept.RemoveAt(kept.FindLastIndex(d => d.State is not (DrillState.Asked or DrillState.Watched)));
             Volatile.Write(ref _drills, kept);
         }
 
-        watches.Changed.Raise();
+        monitors.Changed.Raise();
         return drill;
     }
 
@@ -42,6 +42,6 @@ internal sealed class DrillList(Watches watches)
     {
         lock (_gate)
             Volatile.Write(ref _drills, [.. _drills.Select(d => d.Number == drill.Number ? drill : d)]);
-        watches.Changed.Raise();
+        monitors.Changed.Raise();
     }
 }

@@ -6,7 +6,7 @@ internal sealed record DrillRun
     /// <summary>The sequence number, starting at 1 in each process.</summary>
     public int Number { get; init; }
 
-    public required DateTimeOffset At { get; init; }
+    public required DateTimeOffset StartedAt { get; init; }
 
     public required string Election { get; init; }
 
@@ -16,21 +16,21 @@ internal sealed record DrillRun
     public string? Job { get; init; }
 
     /// <summary>The duration of the fault, if the kind has one.</summary>
-    public TimeSpan? For { get; init; }
+    public TimeSpan? Duration { get; init; }
 
     /// <summary>The target node, or null if there was none.</summary>
     public string? Node { get; init; }
 
     /// <summary>The newest known term when the drill started, or 0.</summary>
-    public long TermBefore { get; init; }
+    public long PreviousTerm { get; init; }
 
     /// <summary>The leader when the drill started, or null if none was known.</summary>
-    public string? LedBefore { get; init; }
+    public string? PreviousLeader { get; init; }
 
     public DrillState State { get; init; } = DrillState.Asked;
 
     /// <summary>The next leader, or null until one is elected.</summary>
-    public Leader? Next { get; init; }
+    public Leader? NextLeader { get; init; }
 
     /// <summary>A one-line description of any result other than a new leader.</summary>
     public string? Note { get; init; }

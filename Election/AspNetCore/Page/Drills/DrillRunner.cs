@@ -1,57 +1,57 @@
 using System.Net;
 using System.Text.Json;
+using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.Dashboard.Watching;
-using AspireElection.Dashboard.Words;
 
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>Sends a drill to its target node and records the leader change that follows.</summary>
 internal sealed class DrillRunner(
-    PageSettings settings, Watches watches, DrillList list, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
+    PageSettings settings, ElectionMonitors monitors, DrillList list, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
 {
-    private static readonly TimeSpan Slack = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ShortestLease = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TimeoutMargin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinLeaseDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Completes when the node responds; the election is then monitored in the background. Returns null if too many
     /// drills are running.
     /// </summary>
-    public async Task<DrillRun?> RunAsync(DrillOrder order)
+    public async Task<DrillRun?> RunAsync(DrillSubmission submission)
     {
-        var snapshot = watches.Of(order.Election);
+        var snapshot = monitors.SnapshotOf(submission.Election);
         var leader = snapshot.Leader;
-        var target = order.Node is { } id
+        var target = submission.Node is { } id
             ? snapshot.Members.FirstOrDefault(m => m.Id == id) is { } member ? (id, member.Address) : ((CandidateId, string?)?)null
             : leader is null ? null : (new CandidateId(leader.NodeId, leader.Incarnation), leader.Address);
-        var before = leader ?? snapshot.Vacancy?.Last;
+        var previous = leader ?? snapshot.Vacancy?.PreviousLeader;
         if (list.TryAdd(new DrillRun
         {
-            At = clock.GetUtcNow(),
-            Election = order.Election,
-            Kind = order.Kind,
-            For = order.For,
-            Job = order.Job,
+            StartedAt = clock.GetUtcNow(),
+            Election = submission.Election,
+            Kind = submission.Kind,
+            Duration = submission.Duration,
+            Job = submission.Job,
             Node = target?.Item1.NodeId,
-            TermBefore = before?.Term ?? 0,
-            LedBefore = leader?.NodeId,
+            PreviousTerm = previous?.Term ?? 0,
+            PreviousLeader = leader?.NodeId,
         }) is not { } drill)
         {
             return null;
         }
 
         if (target is not var (node, address))
-            Refuse(drill, order.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
-        else if (settings.OwnNode?.Invoke(order.Election) is { } own)
-            await OrderOwnAsync(drill, own, node, order.Job, snapshot.LeaseLength);
-        else if (NodeClient.Place(address) is not { } place)
-            Refuse(drill, $"not sent: the address {address ?? "(none)"} is not a loopback address");
-        else if (await ProblemAtAsync(place, order.Election, node) is { } problem)
-            Refuse(drill, $"not sent: {problem}");
-        else if (order.Job is { } job)
-            await RunJobAsync(drill, place, node, job);
+            MarkRejected(drill, submission.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
+        else if (settings.LocalCandidate?.Invoke(submission.Election) is { } localNode)
+            await RunLocallyAsync(drill, localNode, node, submission.Job, snapshot.LeaseDuration);
+        else if (NodeClient.DrillUrl(address) is not { } baseUrl)
+            MarkRejected(drill, $"not sent: the address {address ?? "(none)"} is not a loopback address");
+        else if (await VerifyNodeAsync(baseUrl, submission.Election, node) is { } error)
+            MarkRejected(drill, $"not sent: {error}");
+        else if (submission.Job is { } job)
+            await RunJobAsync(drill, baseUrl, node, job);
         else
-            await CallAsync(drill, said => ProblemOfAsync(place, drill, said, node), leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation), snapshot.LeaseLength);
+            await InjectFaultAsync(drill, command => SendCommandAsync(baseUrl, drill, command, node), leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation), snapshot.LeaseDuration);
         return drill;
     }
 
@@ -60,91 +60,91 @@ internal sealed class DrillRunner(
     /// reused the port of a dead worker. The response can be forged, but an impostor receives nothing that is valid for
     /// another node.
     /// </summary>
-    private async Task<string?> ProblemAtAsync(Uri place, string election, CandidateId node)
+    private async Task<string?> VerifyNodeAsync(Uri baseUrl, string election, CandidateId node)
     {
         try
         {
-            var answers = await nodes.AskAsync(place, NodeClient.Long, lifetime.ApplicationStopping);
-            return answers.Any(a => a.IsOf(election, node)) ? null : $"a different node responded at {place.Authority}";
+            var details = await nodes.GetDetailsAsync(baseUrl, NodeClient.DrillTimeout, lifetime.ApplicationStopping);
+            return details.Any(a => a.Matches(election, node)) ? null : $"a different node responded at {baseUrl.Authority}";
         }
         catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
         {
-            return Describe(exception, place);
+            return Describe(exception, baseUrl);
         }
     }
 
     /// <summary>Runs a drill on the local node. A page embedded in an application controls no other node.</summary>
-    private async Task OrderOwnAsync(DrillRun drill, Candidate own, CandidateId node, string? job, TimeSpan lease)
+    private async Task RunLocallyAsync(DrillRun drill, Candidate localNode, CandidateId node, string? job, TimeSpan leaseDuration)
     {
-        if (own.Id != node)
-            Refuse(drill, $"not sent: this page controls only {own.Id.NodeId}; open the election page of {node.NodeId}");
-        else if (job is null && own.IsLeader)
-            await CallAsync(drill, _ => ResignAsync(own), isLeader: true, lease);
-        else if (job is not null && own.TryRunJob(job))
-            Obey(drill);
+        if (localNode.Id != node)
+            MarkRejected(drill, $"not sent: this page controls only {localNode.Id.NodeId}; open the election page of {node.NodeId}");
+        else if (job is null && localNode.IsLeader)
+            await InjectFaultAsync(drill, _ => ResignAsync(localNode), isLeader: true, leaseDuration);
+        else if (job is not null && localNode.TryRunJob(job))
+            MarkJobAccepted(drill);
         else
-            Refuse(drill, "rejected: the node is not the leader");
+            MarkRejected(drill, "rejected: the node is not the leader");
     }
 
-    private static Task<string?> ResignAsync(Candidate own)
+    private static Task<string?> ResignAsync(Candidate localNode)
     {
         // Not awaited, because resigning lasts until the jobs have drained. The caller monitors the election instead.
-        _ = own.ResignAsync();
+        _ = localNode.ResignAsync();
         return Task.FromResult<string?>(null);
     }
 
-    private void Obey(DrillRun drill) => list.Replace(drill with { State = DrillState.Obeyed, Note = $"{drill.Node} accepted the job; see the Jobs table for the outcome" });
+    private void MarkJobAccepted(DrillRun drill) => list.Replace(drill with { State = DrillState.Obeyed, Note = $"{drill.Node} accepted the job; see the Jobs table for the outcome" });
 
-    private async Task RunJobAsync(DrillRun drill, Uri place, CandidateId node, string job)
+    private async Task RunJobAsync(DrillRun drill, Uri baseUrl, CandidateId node, string job)
     {
-        if (await ProblemOfAsync(place, drill, $"jobs/{Uri.EscapeDataString(job)}/run", node) is { } problem)
-            Refuse(drill, problem);
+        if (await SendCommandAsync(baseUrl, drill, $"jobs/{Uri.EscapeDataString(job)}/run", node) is { } error)
+            MarkRejected(drill, error);
         else
-            Obey(drill);
+            MarkJobAccepted(drill);
     }
 
     /// <summary>Sends a fault to a node and starts waiting for the next term.</summary>
     /// <param name="drill">The drill to run.</param>
-    /// <param name="give">Sends the command. Returns an error, or null if the node accepted it.</param>
+    /// <param name="send">Sends the command. Returns an error, or null if the node accepted it.</param>
     /// <param name="isLeader">Whether the target is the leader.</param>
-    /// <param name="lease">The lease duration of the election.</param>
-    private async Task CallAsync(DrillRun drill, Func<string, Task<string?>> give, bool isLeader, TimeSpan lease)
+    /// <param name="leaseDuration">The lease duration of the election.</param>
+    private async Task InjectFaultAsync(DrillRun drill, Func<string, Task<string?>> send, bool isLeader, TimeSpan leaseDuration)
     {
-        lease = lease < ShortestLease ? ShortestLease : lease;
-        var limit = (drill.For ?? TimeSpan.Zero) + (isLeader ? 2 * lease : TimeSpan.Zero) + Slack;
-        var order = drill.Kind.Name;
-        if (drill.For is { } length)
-            order += $"?for={(int)length.TotalSeconds}s";
+        leaseDuration = leaseDuration < MinLeaseDuration ? MinLeaseDuration : leaseDuration;
+        var timeout = (drill.Duration ?? TimeSpan.Zero) + (isLeader ? 2 * leaseDuration : TimeSpan.Zero) + TimeoutMargin;
+        var path = drill.Kind.Name;
+        if (drill.Duration is { } length)
+            path += $"?for={(int)length.TotalSeconds}s";
 
         // Monitoring starts before the request, because the next leader may be elected before the response arrives.
-        using var refused = new CancellationTokenSource();
-        var sent = clock.GetTimestamp();
-        var watched = WatchAsync(drill, sent, limit, refused.Token);
-        var problem = await give(order);
-        if (problem is null)
+        using var rejected = new CancellationTokenSource();
+        var sentAt = clock.GetTimestamp();
+        var nextTerm = WaitForNextTermAsync(drill, sentAt, timeout, rejected.Token);
+        var error = await send(path);
+        if (error is null)
         {
             list.Replace(drill with { State = DrillState.Watched });
-            _ = EndAsync(watched);
+            _ = PublishResultAsync(nextTerm);
             return;
         }
 
-        await refused.CancelAsync();
-        await watched;
-        Refuse(drill, problem);
+        await rejected.CancelAsync();
+        await nextTerm;
+        MarkRejected(drill, error);
 
         // The result is published only after the node has responded, so a rejected drill never shows a leader change.
-        async Task EndAsync(Task<DrillRun> end) => list.Replace(await end);
+        async Task PublishResultAsync(Task<DrillRun> end) => list.Replace(await end);
     }
 
     /// <summary>
     /// Sends a command to a worker and returns an error, or null if the worker accepted it or may have. A killed worker
     /// can exit before it responds.
     /// </summary>
-    private async Task<string?> ProblemOfAsync(Uri place, DrillRun drill, string order, CandidateId node)
+    private async Task<string?> SendCommandAsync(Uri baseUrl, DrillRun drill, string command, CandidateId node)
     {
         try
         {
-            return await nodes.OrderAsync(place, drill.Election, order, node, settings.Admin.Workers!, lifetime.ApplicationStopping) switch
+            return await nodes.SendCommandAsync(baseUrl, drill.Election, command, node, settings.Admin.Workers!, lifetime.ApplicationStopping) switch
             {
                 HttpStatusCode.Accepted => null,
                 HttpStatusCode.Conflict => "rejected: the node is not the leader (409)",
@@ -155,11 +155,11 @@ internal sealed class DrillRunner(
         }
         catch (HttpRequestException exception) when (exception.HttpRequestError == HttpRequestError.ConnectionError)
         {
-            return Describe(exception, place);
+            return Describe(exception, baseUrl);
         }
         catch (HttpRequestException exception) when (drill.Kind != DrillKind.Kill)
         {
-            return $"{Describe(exception, place)}; the request may still have run";
+            return $"{Describe(exception, baseUrl)}; the request may still have run";
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
         {
@@ -167,21 +167,21 @@ internal sealed class DrillRunner(
         }
     }
 
-    private async Task<DrillRun> WatchAsync(DrillRun drill, long sent, TimeSpan limit, CancellationToken refused)
+    private async Task<DrillRun> WaitForNextTermAsync(DrillRun drill, long sentAt, TimeSpan timeout, CancellationToken rejected)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(refused, lifetime.ApplicationStopping);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(rejected, lifetime.ApplicationStopping);
         try
         {
             while (true)
             {
-                var change = watches.Changed.Next;
-                var snapshot = watches.Of(drill.Election);
-                var passed = clock.GetElapsedTime(sent);
-                if (snapshot.Leader is { } leader && leader.Term > drill.TermBefore)
-                    return drill with { State = DrillState.Changed, Next = leader };
-                if (passed >= limit)
-                    return drill with { State = DrillState.Unchanged, Note = Unchanged(snapshot, drill, passed) };
-                await ChangeSignal.WaitAsync(change, limit - passed, end.Token);
+                var change = monitors.Changed.Next;
+                var snapshot = monitors.SnapshotOf(drill.Election);
+                var elapsed = clock.GetElapsedTime(sentAt);
+                if (snapshot.Leader is { } leader && leader.Term > drill.PreviousTerm)
+                    return drill with { State = DrillState.Changed, NextLeader = leader };
+                if (elapsed >= timeout)
+                    return drill with { State = DrillState.Unchanged, Note = DescribeUnchanged(snapshot, drill, elapsed) };
+                await ChangeSignal.WaitAsync(change, timeout - elapsed, end.Token);
             }
         }
         catch (OperationCanceledException)
@@ -191,21 +191,21 @@ internal sealed class DrillRunner(
         }
     }
 
-    private static string Unchanged(ElectionPicture snapshot, DrillRun drill, TimeSpan passed) => snapshot switch
+    private static string DescribeUnchanged(MonitorSnapshot snapshot, DrillRun drill, TimeSpan elapsed) => snapshot switch
     {
-        { Trouble: not null } => "unknown: the election page cannot reach the store",
+        { Outage: not null } => "unknown: the election page cannot reach the store",
         { Leader: { } leader } => $"no leader change: {leader.NodeId} is still the leader in term {leader.Term}",
-        _ when drill.LedBefore is null => "there is still no leader",
-        _ => $"no leader after {Texts.Duration(passed)}",
+        _ when drill.PreviousLeader is null => "there is still no leader",
+        _ => $"no leader after {DisplayFormat.Duration(elapsed)}",
     };
 
-    private void Refuse(DrillRun drill, string why) => list.Replace(drill with { State = DrillState.Refused, Note = why });
+    private void MarkRejected(DrillRun drill, string reason) => list.Replace(drill with { State = DrillState.Refused, Note = reason });
 
-    private static string Describe(Exception exception, Uri place) => exception switch
+    private static string Describe(Exception exception, Uri baseUrl) => exception switch
     {
-        HttpRequestException { StatusCode: { } status } => $"{place.Authority} returned HTTP {(int)status}, which is not a worker's response",
-        HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } => $"{place.Authority} refused the connection",
-        OperationCanceledException => $"{place.Authority} timed out",
-        _ => $"{place.Authority} returned an invalid response",
+        HttpRequestException { StatusCode: { } status } => $"{baseUrl.Authority} returned HTTP {(int)status}, which is not a worker's response",
+        HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } => $"{baseUrl.Authority} refused the connection",
+        OperationCanceledException => $"{baseUrl.Authority} timed out",
+        _ => $"{baseUrl.Authority} returned an invalid response",
     };
 }

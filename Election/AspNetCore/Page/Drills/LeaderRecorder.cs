@@ -8,19 +8,19 @@ namespace AspireElection.Dashboard.Drills;
 /// describes some instant between request and response, and a node that reports leadership twice in one term was the
 /// leader throughout the time in between.
 /// </summary>
-internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places, NodeClient nodes, TimeProvider clock)
+internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrls, NodeClient nodes, TimeProvider clock)
 {
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Instance, long Term), Reign> _reigns = [];
-    private readonly TaskCompletionSource _saw = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Dictionary<(string Instance, long Term), ObservedPeriod> _periods = [];
+    private readonly TaskCompletionSource _leaderObserved = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Completes when a leader is first observed. A gap can be measured only after that.</summary>
-    public Task Saw => _saw.Task;
+    public Task LeaderObserved => _leaderObserved.Task;
 
     /// <summary>Polls until cancellation. Failed requests are ignored.</summary>
-    public Task RunAsync(CancellationToken stopping) => Task.WhenAll(places.Select(p => AskAsync(p, stopping)));
+    public Task RunAsync(CancellationToken stopping) => Task.WhenAll(baseUrls.Select(p => PollAsync(p, stopping)));
 
     /// <summary>
     /// Returns the time from the last observation of a leader in <paramref name="term"/> or earlier to the first
@@ -30,52 +30,52 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> places,
     {
         lock (_gate)
         {
-            var before = _reigns.Where(r => r.Key.Term <= term).Select(r => r.Value.LastSent).ToList();
-            var after = _reigns.Where(r => r.Key.Term > term).Select(r => r.Value.FirstAnswered).ToList();
+            var before = _periods.Where(r => r.Key.Term <= term).Select(r => r.Value.LastRequestAt).ToList();
+            var after = _periods.Where(r => r.Key.Term > term).Select(r => r.Value.FirstResponseAt).ToList();
             return before.Count == 0 || after.Count == 0 ? null
                 : after.Min() > before.Max() ? clock.GetElapsedTime(before.Max(), after.Min()) : TimeSpan.Zero;
         }
     }
 
     /// <summary>Whether two nodes were certainly the leader at the same time.</summary>
-    public bool SawTwo
+    public bool HasOverlap
     {
         get
         {
             lock (_gate)
             {
-                var inOrder = _reigns.Values.OrderBy(r => r.FirstAnswered).ToList();
-                return inOrder.Where((r, i) => inOrder.Take(i).Any(o => o.LastSent > r.FirstAnswered && r.LastSent > r.FirstAnswered)).Any();
+                var inOrder = _periods.Values.OrderBy(r => r.FirstResponseAt).ToList();
+                return inOrder.Where((r, i) => inOrder.Take(i).Any(o => o.LastRequestAt > r.FirstResponseAt && r.LastRequestAt > r.FirstResponseAt)).Any();
             }
         }
     }
 
-    private async Task AskAsync(Uri place, CancellationToken stopping)
+    private async Task PollAsync(Uri baseUrl, CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
         {
             try
             {
-                var sent = clock.GetTimestamp();
-                var answers = await nodes.AskAsync(place, NodeClient.Short, stopping);
-                if (answers.FirstOrDefault(a => a.Election == election) is { LedTerm: { } term } leader)
-                    Leads(leader.InstanceId, term, sent, clock.GetTimestamp());
-                await Task.Delay(Period, clock, stopping);
+                var sentAt = clock.GetTimestamp();
+                var details = await nodes.GetDetailsAsync(baseUrl, NodeClient.PollTimeout, stopping);
+                if (details.FirstOrDefault(a => a.Election == election) is { LeaderTerm: { } term } leader)
+                    RecordLeader(leader.InstanceId, term, sentAt, clock.GetTimestamp());
+                await Task.Delay(PollInterval, clock, stopping);
             }
             catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
             {
                 // The node is down, frozen or restarting.
-                await Task.WhenAny(Task.Delay(Period, clock, stopping));
+                await Task.WhenAny(Task.Delay(PollInterval, clock, stopping));
             }
         }
     }
 
-    private void Leads(string instance, long term, long sent, long answered)
+    private void RecordLeader(string instance, long term, long sentAt, long receivedAt)
     {
         lock (_gate)
-            _reigns[(instance, term)] = _reigns.TryGetValue((instance, term), out var known) ? known with { LastSent = sent } : new Reign(answered, sent);
-        _saw.TrySetResult();
+            _periods[(instance, term)] = _periods.TryGetValue((instance, term), out var known) ? known with { LastRequestAt = sentAt } : new ObservedPeriod(receivedAt, sentAt);
+        _leaderObserved.TrySetResult();
     }
 
-    private readonly record struct Reign(long FirstAnswered, long LastSent);
+    private readonly record struct ObservedPeriod(long FirstResponseAt, long LastRequestAt);
 }

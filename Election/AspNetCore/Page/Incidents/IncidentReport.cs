@@ -1,60 +1,60 @@
+using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
-using AspireElection.Dashboard.Words;
 
 namespace AspireElection.Dashboard.Incidents;
 
 /// <summary>A three-line Markdown summary of one leader change, for pasting into an incident ticket or chat.</summary>
 internal static class IncidentReport
 {
-    private const int MostNamed = 5;
+    private const int MaxListedJobs = 5;
 
     /// <summary>
     /// Formats the three lines: the leader change, the leaderless time with its phases, and the current state.
     /// </summary>
-    public static string Of(ElectionPicture snapshot, PlacedTransition placed, Course course, DateTimeOffset now) =>
-        $"{Happened(snapshot, placed)}\n{Gap(placed)}\n{Present(snapshot, course, now)}\n";
+    public static string Format(MonitorSnapshot snapshot, PlacedTransition placed, LeadershipTimeline timeline, DateTimeOffset now) =>
+        $"{ChangeLine(snapshot, placed)}\n{GapLine(placed)}\n{CurrentStateLine(snapshot, timeline, now)}\n";
 
-    private static string Happened(ElectionPicture snapshot, PlacedTransition placed)
+    private static string ChangeLine(MonitorSnapshot snapshot, PlacedTransition placed)
     {
         var transition = placed.Transition;
-        var ending = TransitionWords.Ending(transition);
-        var of = transition.PreviousTerm > 0 ? $" (term {transition.PreviousTerm})" : "";
-        return $"**{Markdown.Escape(snapshot.Election)}**, {Texts.Iso(placed.At)}: {Markdown.Escape(ending)}{of}; "
+        var ending = TransitionText.DescribeEnding(transition);
+        var previousTerm = transition.PreviousTerm > 0 ? $" (term {transition.PreviousTerm})" : "";
+        return $"**{Markdown.Escape(snapshot.Election)}**, {DisplayFormat.Iso(placed.At)}: {Markdown.Escape(ending)}{previousTerm}; "
             + $"**{Markdown.Escape(transition.Node)}** became leader in term {transition.Term}.";
     }
 
-    private static string Gap(PlacedTransition placed)
+    private static string GapLine(PlacedTransition placed)
     {
         var transition = placed.Transition;
-        var length = !TransitionWords.IsFailover(transition) ? "No previous leader is known"
-            : TransitionWords.Gap(placed) is { } gap ? $"No leader for **{gap}**"
+        var length = !TransitionText.IsFailover(transition) ? "No previous leader is known"
+            : TransitionText.Gap(placed) is { } gap ? $"No leader for **{gap}**"
             : "The leaderless time is unknown";
-        var steps = transition.Steps.Take(12).Select(s => $"{Markdown.Escape(s.Name)} {Texts.Number(Math.Round(s.Ms, 1))} ms").ToList();
+        var steps = transition.Steps.Take(12).Select(s => $"{Markdown.Escape(s.Name)} {DisplayFormat.Number(Math.Round(s.Ms, 1))} ms").ToList();
         return $"{length}; reason: {Markdown.Escape(transition.Reason)}{(steps.Count == 0 ? "" : $"; phases measured by the new leader: {string.Join(", ", steps)}")}.";
     }
 
-    private static string Present(ElectionPicture snapshot, Course course, DateTimeOffset now)
+    private static string CurrentStateLine(MonitorSnapshot snapshot, LeadershipTimeline timeline, DateTimeOffset now)
     {
-        var last = course.Stretches[^1];
-        var seat = last.Kind switch
+        var last = timeline.Segments[^1];
+        var leadership = last.Kind switch
         {
-            StretchKind.Led => $"{Markdown.Escape(last.Node!)} has led in term {last.Term} since {Texts.Iso(last.From)}",
-            StretchKind.Leaderless => $"no leader since {Texts.Iso(last.From)}",
-            _ => $"the leader is unknown because {Markdown.Escape(last.Why)}",
+            SegmentKind.Led => $"{Markdown.Escape(last.Node!)} has led in term {last.Term} since {DisplayFormat.Iso(last.From)}",
+            SegmentKind.Leaderless => $"no leader since {DisplayFormat.Iso(last.From)}",
+            _ => $"the leader is unknown because {Markdown.Escape(last.Reason)}",
         };
-        var silent = snapshot.Members.Count(m => snapshot.IsSilent(m, now));
-        var members = Texts.Count(snapshot.Members.Count, "member", "members") + (silent > 0 ? $" ({silent} unresponsive)" : "");
-        return $"As of {Texts.Iso(now)}: {seat}; {members}; {Jobs(snapshot)}.";
+        var unresponsive = snapshot.Members.Count(m => snapshot.IsUnresponsive(m, now));
+        var members = DisplayFormat.Count(snapshot.Members.Count, "member", "members") + (unresponsive > 0 ? $" ({unresponsive} unresponsive)" : "");
+        return $"As of {DisplayFormat.Iso(now)}: {leadership}; {members}; {Jobs(snapshot)}.";
     }
 
-    private static string Jobs(ElectionPicture snapshot)
+    private static string Jobs(MonitorSnapshot snapshot)
     {
         var failed = snapshot.Jobs.Where(j => j.State == "failed").ToList();
-        var jobs = Texts.Count(snapshot.Jobs.Count, "job", "jobs");
+        var jobs = DisplayFormat.Count(snapshot.Jobs.Count, "job", "jobs");
         if (failed.Count == 0)
             return $"{jobs}, none failed";
-        var named = failed.Take(MostNamed).Select(j => Markdown.Escape(j.Job));
-        return $"{jobs}, failed: {string.Join(", ", named)}{(failed.Count > MostNamed ? $" and {failed.Count - MostNamed} more" : "")}";
+        var named = failed.Take(MaxListedJobs).Select(j => Markdown.Escape(j.Job));
+        return $"{jobs}, failed: {string.Join(", ", named)}{(failed.Count > MaxListedJobs ? $" and {failed.Count - MaxListedJobs} more" : "")}";
     }
 }

@@ -13,11 +13,11 @@ internal static partial class Markdown
     /// </summary>
     public static string Escape(string text)
     {
-        var line = string.Concat(text.EnumerateRunes().Select(r => HasShape(r) ? r.ToString() : " "));
-        return Live().IsMatch(line) ? AsCode(line) : Marks().Replace(line, @"\$0");
+        var line = string.Concat(text.EnumerateRunes().Select(r => IsVisible(r) ? r.ToString() : " "));
+        return AutoLinked().IsMatch(line) ? AsCode(line) : Punctuation().Replace(line, @"\$0");
     }
 
-    private static bool HasShape(Rune rune) => Rune.GetUnicodeCategory(rune)
+    private static bool IsVisible(Rune rune) => Rune.GetUnicodeCategory(rune)
         is not (UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
 
     /// <summary>
@@ -27,8 +27,8 @@ internal static partial class Markdown
     private static string AsCode(string line)
     {
         var fence = new string('`', 1 + Backticks().Matches(line).Select(m => m.Length).DefaultIfEmpty().Max());
-        var blank = line.StartsWith('`') || line.EndsWith('`') ? " " : "";
-        return $"{fence}{blank}{line}{blank}{fence}";
+        var padding = line.StartsWith('`') || line.EndsWith('`') ? " " : "";
+        return $"{fence}{padding}{line}{padding}{fence}";
     }
 
     /// <summary>
@@ -36,14 +36,14 @@ internal static partial class Markdown
     /// backslash does not prevent that, but a code span does.
     /// </summary>
     [GeneratedRegex(@"[@#/!$&~%`]|www\.|\bGH-[0-9]", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Live();
+    private static partial Regex AutoLinked();
 
     /// <summary>
     /// Matches the punctuation to escape. Hyphens, periods and commas are left out because they have no meaning in the
     /// middle of a line, and a name never starts a line.
     /// </summary>
     [GeneratedRegex(@"[\x21-\x2b\x3a-\x40\x5b-\x60\x7b-\x7e]")]
-    private static partial Regex Marks();
+    private static partial Regex Punctuation();
 
     [GeneratedRegex("`+")]
     private static partial Regex Backticks();

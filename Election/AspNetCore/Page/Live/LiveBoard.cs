@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using AspireElection.Dashboard.Components;
+using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
-using AspireElection.Dashboard.Words;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Web;
 
@@ -15,56 +15,56 @@ namespace AspireElection.Dashboard.Live;
 /// change and otherwise every second, and is idle while there are no subscribers.
 /// </summary>
 internal sealed class LiveBoard(
-    TimelineRange range, Watches watches, TimeProvider clock, IServiceProvider services, ILoggerFactory loggers, ILogger<LiveBoard> logger) : BackgroundService
+    TimelineRange range, ElectionMonitors monitors, TimeProvider clock, IServiceProvider services, ILoggerFactory loggers, ILogger<LiveBoard> logger) : BackgroundService
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RenderInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinRenderInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ChangeSignal _rendered = new();
-    private readonly ChangeSignal _lookers = new();
+    private readonly ChangeSignal _subscribed = new();
     private Rendering? _newest;
-    private int _looking;
+    private int _subscriberCount;
 
     /// <summary>
     /// Streams encoded server-sent events: first a full rendering, then patches. A slow subscriber that misses a
     /// rendering receives a full one again. Disposing the enumerator unsubscribes.
     /// </summary>
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> LookAsync(
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> SubscribeAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        Interlocked.Increment(ref _looking);
+        Interlocked.Increment(ref _subscriberCount);
         try
         {
             // A rendering from before this subscription may be stale, so wait for the next one.
             var seen = Volatile.Read(ref _newest);
             var next = _rendered.Next;
             var sent = long.MinValue;
-            _lookers.Raise();
+            _subscribed.Raise();
             while (true)
             {
                 await next.WaitAsync(cancellationToken);
                 next = _rendered.Next;
                 if (Volatile.Read(ref _newest) is not { } newest || newest == seen)
                     continue;
-                var told = newest.Number == sent + 1 ? newest.Patch : newest.Whole;
+                var payload = newest.Number == sent + 1 ? newest.Patch : newest.Full;
                 (seen, sent) = (newest, newest.Number);
-                yield return told;
+                yield return payload;
             }
         }
         finally
         {
-            Interlocked.Decrement(ref _looking);
+            Interlocked.Decrement(ref _subscriberCount);
         }
     }
 
     /// <summary>The number of subscribers.</summary>
-    public int Looking => Volatile.Read(ref _looking);
+    public int SubscriberCount => Volatile.Read(ref _subscriberCount);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         try
         {
-            await RenderForEverAsync(stoppingToken);
+            await RenderLoopAsync(stoppingToken);
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
@@ -72,19 +72,19 @@ internal sealed class LiveBoard(
         }
     }
 
-    private async Task RenderForEverAsync(CancellationToken stoppingToken)
+    private async Task RenderLoopAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            var looker = _lookers.Next;
-            if (Looking == 0)
+            var subscribed = _subscribed.Next;
+            if (SubscriberCount == 0)
             {
-                await looker.WaitAsync(stoppingToken);
+                await subscribed.WaitAsync(stoppingToken);
                 continue;
             }
 
-            watches.Viewers.Look();
-            var change = watches.Changed.Next;
+            monitors.Viewers.RecordView();
+            var change = monitors.Changed.Next;
             try
             {
                 Volatile.Write(ref _newest, new Rendering(await RenderAsync(), clock.GetUtcNow(), _newest));
@@ -96,18 +96,18 @@ internal sealed class LiveBoard(
                 PageLog.RenderingFailed(logger, exception);
             }
 
-            await Task.Delay(Burst, clock, stoppingToken);
-            await ChangeSignal.WaitAsync(Task.WhenAny(change, looker), Period, stoppingToken);
+            await Task.Delay(MinRenderInterval, clock, stoppingToken);
+            await ChangeSignal.WaitAsync(Task.WhenAny(change, subscribed), RenderInterval, stoppingToken);
         }
     }
 
     private async Task<string> RenderAsync()
     {
-        var snapshots = watches.Snapshots;
+        var snapshots = monitors.Snapshots;
         var parameters = ParameterView.FromDictionary(new Dictionary<string, object?>
         {
             [nameof(Board.Snapshots)] = snapshots,
-            [nameof(Board.Status)] = Verdict.Of(snapshots, clock),
+            [nameof(Board.Status)] = StatusSummary.Create(snapshots, clock),
             [nameof(Board.View)] = new PageView(range),
             [nameof(Board.Now)] = clock.GetUtcNow(),
             [nameof(Board.IsLive)] = true,
@@ -119,21 +119,21 @@ internal sealed class LiveBoard(
 
     private sealed class Rendering
     {
-        private readonly Lazy<ReadOnlyMemory<byte>> _whole;
+        private readonly Lazy<ReadOnlyMemory<byte>> _full;
         private readonly Lazy<ReadOnlyMemory<byte>> _patch;
 
-        public Rendering(string html, DateTimeOffset at, Rendering? before)
+        public Rendering(string html, DateTimeOffset at, Rendering? previous)
         {
-            Number = (before?.Number ?? 0) + 1;
-            Parts = Live.Patch.PartsOf(html);
-            var old = before?.Parts ?? [];
-            _whole = new(() => Encode("board", html, at));
+            Number = (previous?.Number ?? 0) + 1;
+            Parts = Live.Patch.Split(html);
+            var old = previous?.Parts ?? [];
+            _full = new(() => Encode("board", html, at));
             _patch = new(() => Encode("patch", Live.Patch.Between(old, Parts), at));
         }
 
         public long Number { get; }
 
-        public ReadOnlyMemory<byte> Whole => _whole.Value;
+        public ReadOnlyMemory<byte> Full => _full.Value;
 
         public ReadOnlyMemory<byte> Patch => _patch.Value;
 

@@ -11,7 +11,7 @@ internal sealed class LiveBoards(IServiceProvider services)
     public LiveBoard this[TimelineRange range] => _boards[range];
 
     /// <summary>The total number of subscribers of all boards.</summary>
-    public int Looking => _boards.Values.Sum(b => b.Looking);
+    public int SubscriberCount => _boards.Values.Sum(b => b.SubscriberCount);
 
     public IEnumerable<LiveBoard> All => _boards.Values;
 }

@@ -6,49 +6,49 @@ namespace AspireElection.Dashboard.Live;
 /// <summary>Sends each new rendering to the pages that are open, as server-sent events.</summary>
 internal static class LiveUpdates
 {
-    private const int MostPages = 200;
+    private const int MaxOpenPages = 200;
 
     /// <summary>The size of each write, in bytes. It limits how much the server buffers for a slow client.</summary>
-    private const int Part = 32 * 1024;
+    private const int ChunkSize = 32 * 1024;
 
     /// <summary>
     /// A client that does not accept a chunk within this time is disconnected to free its slot. The script reports a
     /// lost connection after the same time.
     /// </summary>
-    private static readonly TimeSpan Lag = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
 
     public static void MapLiveUpdates(this RouteGroupBuilder group, ElectionPage page) =>
-        group.MapGet("/live", PageEndpoints.Answer(http => OpenAsync(http, page.Get<LiveBoards>(), page.Get<IHostApplicationLifetime>())));
+        group.MapGet("/live", PageEndpoints.ToDelegate(http => StreamAsync(http, page.Get<LiveBoards>(), page.Get<IHostApplicationLifetime>())));
 
     /// <summary>
     /// Shrinks the socket send buffer. By default, the operating system buffers megabytes for a client that does not
     /// read, so a stalled client would go undetected for minutes.
     /// </summary>
-    public static void KeepLittleForSlowReaders(SocketTransportOptions options) => options.CreateBoundListenSocket = endpoint =>
+    public static void LimitSendBuffer(SocketTransportOptions options) => options.CreateBoundListenSocket = endpoint =>
     {
         // Accepted sockets inherit the buffer size of the listening socket.
         var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
-        socket.SendBufferSize = 2 * Part;
+        socket.SendBufferSize = 2 * ChunkSize;
         return socket;
     };
 
-    private static async Task<IResult> OpenAsync(HttpContext http, LiveBoards boards, IHostApplicationLifetime lifetime)
+    private static async Task<IResult> StreamAsync(HttpContext http, LiveBoards boards, IHostApplicationLifetime lifetime)
     {
-        if (TimelineRange.Named(http.Request.Query["range"]) is not { } range)
+        if (TimelineRange.Find(http.Request.Query["range"]) is not { } range)
             return Results.Text($"The 'range' parameter must be one of: {string.Join(", ", TimelineRange.All.Select(r => r.Name))}", statusCode: StatusCodes.Status400BadRequest);
-        if (boards.Looking >= MostPages)
-            return Results.Text($"The limit of {MostPages} open pages has been reached. Close another page.", statusCode: StatusCodes.Status503ServiceUnavailable);
+        if (boards.SubscriberCount >= MaxOpenPages)
+            return Results.Text($"The limit of {MaxOpenPages} open pages has been reached. Close another page.", statusCode: StatusCodes.Status503ServiceUnavailable);
         http.Response.ContentType = "text/event-stream";
         http.Response.Headers.CacheControl = "no-store";
         // An open page must not delay the shutdown of the application.
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, http.RequestAborted);
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, http.RequestAborted);
         try
         {
-            await http.Response.StartAsync(end.Token);
-            await foreach (var rendering in boards[range].LookAsync(end.Token))
-                await SendAsync(http, rendering, end.Token);
+            await http.Response.StartAsync(stopping.Token);
+            await foreach (var rendering in boards[range].SubscribeAsync(stopping.Token))
+                await SendAsync(http, rendering, stopping.Token);
         }
-        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             // The page was closed or the application is stopping.
         }
@@ -60,14 +60,14 @@ internal static class LiveUpdates
         return Results.Empty;
     }
 
-    private static async Task SendAsync(HttpContext http, ReadOnlyMemory<byte> rendering, CancellationToken end)
+    private static async Task SendAsync(HttpContext http, ReadOnlyMemory<byte> rendering, CancellationToken stopping)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(end);
-        for (var sent = 0; sent < rendering.Length; sent += Part)
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        for (var sent = 0; sent < rendering.Length; sent += ChunkSize)
         {
-            limit.CancelAfter(Lag);
-            await http.Response.Body.WriteAsync(rendering[sent..Math.Min(rendering.Length, sent + Part)], limit.Token);
-            await http.Response.Body.FlushAsync(limit.Token);
+            timeout.CancelAfter(WriteTimeout);
+            await http.Response.Body.WriteAsync(rendering[sent..Math.Min(rendering.Length, sent + ChunkSize)], timeout.Token);
+            await http.Response.Body.FlushAsync(timeout.Token);
         }
     }
 }

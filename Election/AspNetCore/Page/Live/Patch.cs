@@ -10,13 +10,13 @@ namespace AspireElection.Dashboard.Live;
 internal static class Patch
 {
     /// <summary>Relaxed escaping is safe because the output is parsed as JSON and never embedded in HTML.</summary>
-    private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>How many parts ahead to search for the next match.</summary>
-    private const int Reach = 400;
+    private const int SearchDistance = 400;
 
     /// <summary>Splits a rendering before each tag. page.js must split it the same way.</summary>
-    public static string[] PartsOf(string html)
+    public static string[] Split(string html)
     {
         var parts = new List<string>();
         for (var at = 0; at < html.Length;)
@@ -47,23 +47,23 @@ internal static class Patch
                 continue;
             }
 
-            var (goneTo, newTo) = NextCommon(old, i, next, j);
-            if (goneTo - i == newTo - j)
+            var (oldEnd, newEnd) = NextCommon(old, i, next, j);
+            if (oldEnd - i == newEnd - j)
             {
-                for (; i < goneTo; i++, j++)
+                for (; i < oldEnd; i++, j++)
                 {
                     if (old[i] != next[j])
-                        changes.Add(Within(i, old[i], next[j]));
+                        changes.Add(DiffPart(i, old[i], next[j]));
                 }
             }
             else
             {
-                changes.Add([i, next[j..newTo], goneTo - i]);
-                (i, j) = (goneTo, newTo);
+                changes.Add([i, next[j..newEnd], oldEnd - i]);
+                (i, j) = (oldEnd, newEnd);
             }
         }
 
-        return JsonSerializer.Serialize(changes, Plain);
+        return JsonSerializer.Serialize(changes, JsonOptions);
     }
 
     /// <summary>
@@ -72,15 +72,15 @@ internal static class Patch
     /// </summary>
     private static (int Old, int Next) NextCommon(string[] old, int i, string[] next, int j)
     {
-        for (var sum = 1; sum <= 2 * Reach; sum++)
+        for (var sum = 1; sum <= 2 * SearchDistance; sum++)
         {
             // Equal offsets are tried first, because most parts change in place.
-            for (var apart = sum % 2; apart <= sum; apart += 2)
+            for (var difference = sum % 2; difference <= sum; difference += 2)
             {
-                foreach (var gone in (int[])[(sum + apart) / 2, (sum - apart) / 2])
+                foreach (var removed in (int[])[(sum + difference) / 2, (sum - difference) / 2])
                 {
-                    var (a, b) = (i + gone, j + sum - gone);
-                    if (a <= old.Length && b <= next.Length && Alike(a, b) && Alike(a + 1, b + 1))
+                    var (a, b) = (i + removed, j + sum - removed);
+                    if (a <= old.Length && b <= next.Length && Matches(a, b) && Matches(a + 1, b + 1))
                         return (a, b);
                 }
             }
@@ -88,16 +88,16 @@ internal static class Patch
 
         return (old.Length, next.Length);
 
-        bool Alike(int a, int b) => a >= old.Length || b >= next.Length ? old.Length - a == next.Length - b : old[a] == next[b];
+        bool Matches(int a, int b) => a >= old.Length || b >= next.Length ? old.Length - a == next.Length - b : old[a] == next[b];
     }
 
-    private static object[] Within(int part, string old, string next)
+    private static object[] DiffPart(int part, string old, string next)
     {
-        var most = Math.Min(old.Length, next.Length);
+        var maxLength = Math.Min(old.Length, next.Length);
         var (start, end) = (0, 0);
-        while (start < most && old[start] == next[start])
+        while (start < maxLength && old[start] == next[start])
             start++;
-        while (end < most - start && old[^(end + 1)] == next[^(end + 1)])
+        while (end < maxLength - start && old[^(end + 1)] == next[^(end + 1)])
             end++;
         // Do not split a surrogate pair.
         if (start > 0 && char.IsHighSurrogate(next[start - 1]))

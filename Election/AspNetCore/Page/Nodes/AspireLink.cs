@@ -11,18 +11,18 @@ internal sealed class AspireLink(Uri? dashboard)
     private const string Workers = "worker";
 
     /// <summary>Returns the link to a node's traces, or null if the node is not an Aspire replica.</summary>
-    public string? Traces(string node) => Of("traces", ResourceOf(node));
+    public string? Traces(string node) => Build("traces", ResourceOf(node));
 
     /// <summary>Returns the link to a node's logs, or null if the node is not an Aspire replica.</summary>
-    public string? Logs(string node) => Of("structuredlogs", ResourceOf(node));
+    public string? Logs(string node) => Build("structuredlogs", ResourceOf(node));
 
     /// <summary>The traces of all workers.</summary>
-    public string? AllTraces => Of("traces", Workers);
+    public string? AllTraces => Build("traces", Workers);
 
     /// <summary>The logs of all workers.</summary>
-    public string? AllLogs => Of("structuredlogs", Workers);
+    public string? AllLogs => Build("structuredlogs", Workers);
 
-    private string? Of(string page, string? resource) =>
+    private string? Build(string page, string? resource) =>
         dashboard is null || resource is null ? null : new Uri(dashboard, $"/{page}/resource/{Uri.EscapeDataString(resource)}").AbsoluteUri;
 
     /// <summary>A replica's node ID is its resource name. A manually started node is named after its host.</summary>

@@ -6,24 +6,24 @@ namespace AspireElection.Dashboard.Nodes;
 /// Probes the leaders twice per second while the page has viewers. The store reveals a dead leader only when its lease
 /// expires, and never the time of its death.
 /// </summary>
-internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeClient nodes, TimeProvider clock) : BackgroundService
+internal sealed class LeaderProbes(PageSettings settings, ElectionMonitors monitors, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
-    private const int Most = 64;
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
+    private const int MaxLeaders = 64;
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(500);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         // The nodes of an application that embeds the page do not serve the worker endpoints.
-        if (settings.OwnNode is not null)
+        if (settings.LocalCandidate is not null)
             return;
         try
         {
             while (true)
             {
-                await watches.Viewers.UntilLookedAtAsync(stoppingToken);
-                var places = watches.Snapshots.Where(p => NodeClient.Place(p.Leader?.Address, settings) is not null).Take(Most)
-                    .GroupBy(p => NodeClient.Place(p.Leader!.Address, settings)!);
-                await Task.WhenAll(places.Select(p => AskAsync(p.Key, [.. p], stoppingToken)).Append(Task.Delay(Period, clock, stoppingToken)));
+                await monitors.Viewers.WaitForViewerAsync(stoppingToken);
+                var leadersByUrl = monitors.Snapshots.Where(p => NodeClient.QueryUrl(p.Leader?.Address, settings) is not null).Take(MaxLeaders)
+                    .GroupBy(p => NodeClient.QueryUrl(p.Leader!.Address, settings)!);
+                await Task.WhenAll(leadersByUrl.Select(p => ProbeAsync(p.Key, [.. p], stoppingToken)).Append(Task.Delay(ProbeInterval, clock, stoppingToken)));
             }
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -32,11 +32,11 @@ internal sealed class LeaderProbes(PageSettings settings, Watches watches, NodeC
         }
     }
 
-    private async Task AskAsync(Uri place, ElectionPicture[] led, CancellationToken stoppingToken)
+    private async Task ProbeAsync(Uri baseUrl, MonitorSnapshot[] elections, CancellationToken stoppingToken)
     {
         var sentAt = clock.GetUtcNow();
-        var answer = await nodes.CallAsync(place, stoppingToken);
-        foreach (var snapshot in led)
-            watches.Called(snapshot.Election, snapshot.Leader!.Term, sentAt, answer);
+        var result = await nodes.ProbeAsync(baseUrl, stoppingToken);
+        foreach (var snapshot in elections)
+            monitors.RecordProbe(snapshot.Election, snapshot.Leader!.Term, sentAt, result);
     }
 }

@@ -13,20 +13,20 @@ namespace AspireElection.Dashboard.Nodes;
 /// </summary>
 internal sealed class NodeClient : IDisposable
 {
-    private const int LongestAnswer = 256 * 1024;
+    private const int MaxResponseBytes = 256 * 1024;
 
     /// <summary>The timeout for polling. It can be short, because the next poll follows soon.</summary>
-    public static readonly TimeSpan Short = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>The timeout for the requests of a drill.</summary>
-    public static readonly TimeSpan Long = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan DrillTimeout = TimeSpan.FromSeconds(3);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         UseProxy = false,
         UseCookies = false,
-        ConnectTimeout = Long,
+        ConnectTimeout = DrillTimeout,
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
         MaxConnectionsPerServer = 4,
         MaxResponseHeadersLength = 16,
@@ -34,7 +34,7 @@ internal sealed class NodeClient : IDisposable
         ActivityHeadersPropagator = null,
     })
     {
-        MaxResponseContentBufferSize = LongestAnswer,
+        MaxResponseContentBufferSize = MaxResponseBytes,
         Timeout = Timeout.InfiniteTimeSpan,
     };
 
@@ -42,32 +42,32 @@ internal sealed class NodeClient : IDisposable
     /// Returns the base URL for sending drills to a node, or null if that is not allowed. Only loopback is allowed,
     /// because the requests are not encrypted.
     /// </summary>
-    public static Uri? Place(string? address) => Root(address) is { } root && HostList.IsLoopback(root.Host) ? root : null;
+    public static Uri? DrillUrl(string? address) => ParseBaseUrl(address) is { } root && HostList.IsLoopback(root.Host) ? root : null;
 
     /// <summary>
     /// Returns the base URL for querying a node, or null if that is not allowed. A public page queries only the
     /// configured hosts, because it would otherwise probe this machine's ports on behalf of remote users.
     /// </summary>
-    public static Uri? Place(string? address, PageSettings settings) =>
-        Root(address) is { } root && (settings.Asked.Has(root.Host) || (!settings.IsPublic && HostList.IsLoopback(root.Host))) ? root : null;
+    public static Uri? QueryUrl(string? address, PageSettings settings) =>
+        ParseBaseUrl(address) is { } root && (settings.AllowedWorkerHosts.Contains(root.Host) || (!settings.IsPublic && HostList.IsLoopback(root.Host))) ? root : null;
 
     /// <summary>
     /// Checks whether a node responds and is the leader. Any HTTP response counts as alive, so older workers are
     /// supported.
     /// </summary>
-    public async Task<CallAnswer> CallAsync(Uri place, CancellationToken cancellationToken)
+    public async Task<ProbeResult> ProbeAsync(Uri baseUrl, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Short);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        cancellation.CancelAfter(PollTimeout);
         try
         {
-            using var response = await _http.GetAsync(new Uri(place, "leader"), HttpCompletionOption.ResponseHeadersRead, limit.Token);
-            return response.IsSuccessStatusCode ? CallAnswer.Leads : CallAnswer.Follows;
+            using var response = await _http.GetAsync(new Uri(baseUrl, "leader"), HttpCompletionOption.ResponseHeadersRead, cancellation.Token);
+            return response.IsSuccessStatusCode ? ProbeResult.Leader : ProbeResult.NotLeader;
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return CallAnswer.None;
+            return ProbeResult.NoResponse;
         }
     }
 
@@ -77,14 +77,14 @@ internal sealed class NodeClient : IDisposable
     /// </exception>
     /// <exception cref="OperationCanceledException">The request timed out.</exception>
     /// <exception cref="JsonException">The response is not that of a worker.</exception>
-    public async Task<IReadOnlyList<NodeAnswer>> AskAsync(Uri place, TimeSpan bound, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<WorkerDetails>> GetDetailsAsync(Uri baseUrl, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(bound);
-        using var response = await _http.GetAsync(new Uri(place, "election"), limit.Token);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        cancellation.CancelAfter(timeout);
+        using var response = await _http.GetAsync(new Uri(baseUrl, "election"), cancellation.Token);
         if (response.StatusCode != HttpStatusCode.OK)
             throw new HttpRequestException($"The worker returned HTTP {(int)response.StatusCode}.", null, response.StatusCode);
-        return NodeAnswer.Read(await response.Content.ReadAsByteArrayAsync(limit.Token));
+        return WorkerDetails.Read(await response.Content.ReadAsByteArrayAsync(cancellation.Token));
     }
 
     /// <summary>
@@ -93,11 +93,11 @@ internal sealed class NodeClient : IDisposable
     /// </summary>
     /// <exception cref="HttpRequestException">No response was received.</exception>
     /// <exception cref="OperationCanceledException">The request timed out.</exception>
-    public async Task<HttpStatusCode> OrderAsync(Uri place, string election, string order, CandidateId node, string token, CancellationToken cancellationToken)
+    public async Task<HttpStatusCode> SendCommandAsync(Uri baseUrl, string election, string command, CandidateId node, string token, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Long);
-        return await DrillProof.SendAsync(_http, place, election, $"/election/{election}/{order}", $"{node.NodeId}#{node.InstanceId}", token, limit.Token);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        cancellation.CancelAfter(DrillTimeout);
+        return await DrillProof.SendAsync(_http, baseUrl, election, $"/election/{election}/{command}", $"{node.NodeId}#{node.InstanceId}", token, cancellation.Token);
     }
 
     public void Dispose() => _http.Dispose();
@@ -105,6 +105,6 @@ internal sealed class NodeClient : IDisposable
     /// <summary>
     /// Parses an HTTP or HTTPS URL without user info, path, query or fragment. Returns null otherwise.
     /// </summary>
-    private static Uri? Root(string? address) =>
+    private static Uri? ParseBaseUrl(string? address) =>
         Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/", Fragment: "" } ? uri : null;
 }

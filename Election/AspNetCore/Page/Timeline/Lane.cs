@@ -9,7 +9,7 @@ public sealed class Lane
     /// <summary>
     /// The minimum width of a box, in percent. It is about two pixels on a wide page and limits the number of boxes.
     /// </summary>
-    private const double Least = 0.15;
+    private const double MinWidth = 0.15;
 
     private readonly List<LaneBox> _boxes = [];
     private readonly List<LaneBox> _gaps = [];
@@ -27,61 +27,61 @@ public sealed class Lane
     public IReadOnlyList<LaneBox> Gaps => _gaps;
 
     /// <summary>The segments in the lane's interval, oldest first.</summary>
-    public required IReadOnlyList<Stretch> Stretches { get; init; }
+    public required IReadOnlyList<TimelineSegment> Segments { get; init; }
 
     /// <summary>The times of the axis ticks.</summary>
     public required IReadOnlyList<DateTimeOffset> Ticks { get; init; }
 
-    public static Lane Of(Course course, DateTimeOffset from, DateTimeOffset to, TimelineRange range)
+    public static Lane Create(LeadershipTimeline timeline, DateTimeOffset from, DateTimeOffset to, TimelineRange range)
     {
-        var lane = new Lane(from, to) { Stretches = [.. course.Between(from, to)], Ticks = Marks(from, to, range.Tick) };
-        foreach (var stretch in lane.Stretches)
+        var lane = new Lane(from, to) { Segments = [.. timeline.Between(from, to)], Ticks = CreateTicks(from, to, range.Tick) };
+        foreach (var segment in lane.Segments)
         {
-            if (stretch.Kind == StretchKind.Leaderless)
-                lane.AddGap(stretch);
+            if (segment.Kind == SegmentKind.Leaderless)
+                lane.AddGap(segment);
             else
-                lane.AddBox(stretch, isLast: stretch == lane.Stretches[^1]);
+                lane.AddBox(segment, isLast: segment == lane.Segments[^1]);
         }
 
         return lane;
     }
 
     /// <summary>Returns the horizontal position of a time, in percent.</summary>
-    public double Place(DateTimeOffset when) => Math.Clamp(100 * ((when - From) / (To - From)), 0, 100);
+    public double Position(DateTimeOffset when) => Math.Clamp(100 * ((when - From) / (To - From)), 0, 100);
 
-    private void AddBox(Stretch stretch, bool isLast)
+    private void AddBox(TimelineSegment segment, bool isLast)
     {
-        var (left, right) = (Place(stretch.From), Place(stretch.To));
-        if (right - left >= Least)
-            _boxes.Add(new LaneBox(left, right - left, stretch, 1, stretch.Length));
+        var (left, right) = (Position(segment.From), Position(segment.To));
+        if (right - left >= MinWidth)
+            _boxes.Add(new LaneBox(left, right - left, segment, 1, segment.Length));
         else if (isLast)
-            _boxes.Add(new LaneBox(Math.Min(left, 100 - Least), Least, stretch, 1, stretch.Length));
+            _boxes.Add(new LaneBox(Math.Min(left, 100 - MinWidth), MinWidth, segment, 1, segment.Length));
     }
 
-    private void AddGap(Stretch stretch)
+    private void AddGap(TimelineSegment segment)
     {
-        var (left, right) = (Place(stretch.From), Place(stretch.To));
-        if (_gaps is [.., var last] && left - (last.Left + last.Width) < Least)
-            _gaps[^1] = last with { Width = Math.Max(right - last.Left, Least), Count = last.Count + 1, Length = last.Length + stretch.Length };
+        var (left, right) = (Position(segment.From), Position(segment.To));
+        if (_gaps is [.., var last] && left - (last.Left + last.Width) < MinWidth)
+            _gaps[^1] = last with { Width = Math.Max(right - last.Left, MinWidth), Count = last.Count + 1, Length = last.Length + segment.Length };
         else
-            _gaps.Add(new LaneBox(Math.Min(left, 100 - Least), Math.Max(right - left, Least), stretch, 1, stretch.Length));
+            _gaps.Add(new LaneBox(Math.Min(left, 100 - MinWidth), Math.Max(right - left, MinWidth), segment, 1, segment.Length));
     }
 
-    private static List<DateTimeOffset> Marks(DateTimeOffset from, DateTimeOffset to, TimeSpan every)
+    private static List<DateTimeOffset> CreateTicks(DateTimeOffset from, DateTimeOffset to, TimeSpan interval)
     {
-        var marks = new List<DateTimeOffset>();
-        var first = new DateTimeOffset((from.UtcTicks + every.Ticks - 1) / every.Ticks * every.Ticks, TimeSpan.Zero);
-        for (var at = first; at <= to; at += every)
-            marks.Add(at);
-        return marks;
+        var ticks = new List<DateTimeOffset>();
+        var first = new DateTimeOffset((from.UtcTicks + interval.Ticks - 1) / interval.Ticks * interval.Ticks, TimeSpan.Zero);
+        for (var at = first; at <= to; at += interval)
+            ticks.Add(at);
+        return ticks;
     }
 }
 
 /// <summary>A rectangle in a lane.</summary>
 /// <param name="Left">The left edge, in percent.</param>
 /// <param name="Width">The width, in percent.</param>
-/// <param name="Stretch">The segment shown, or the first one if several are merged.</param>
+/// <param name="Segment">The segment shown, or the first one if several are merged.</param>
 /// <param name="Count">The number of merged segments.</param>
 /// <param name="Length">The total duration of the segments.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaneBox(double Left, double Width, Stretch Stretch, int Count, TimeSpan Length);
+public sealed record LaneBox(double Left, double Width, TimelineSegment Segment, int Count, TimeSpan Length);

@@ -4,7 +4,7 @@ namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>The screen sizes on which a label fits.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public enum Room
+public enum LabelFit
 {
     /// <summary>The label never fits. The list next to the lane has the same information.</summary>
     None,
@@ -22,44 +22,44 @@ public enum Room
 /// </summary>
 internal static class LaneLabels
 {
-    private const double Narrow = 270;
-    private const double Broad = 760;
-    private const double Letter = 7.3;
+    private const double NarrowWidth = 270;
+    private const double WideWidth = 760;
+    private const double CharacterWidth = 7.3;
     private const double Padding = 12;
-    private const int Most = 60;
+    private const int MaxLabels = 60;
 
     /// <summary>Returns where a label fits inside its box.</summary>
-    public static Room Inside(LaneBox box, string label)
+    public static LabelFit Inside(LaneBox box, string label)
     {
-        var needed = label.Length * Letter + Padding;
-        return box.Width / 100 * Narrow >= needed ? Room.Always : box.Width / 100 * Broad >= needed ? Room.Wide : Room.None;
+        var needed = label.Length * CharacterWidth + Padding;
+        return box.Width / 100 * NarrowWidth >= needed ? LabelFit.Always : box.Width / 100 * WideWidth >= needed ? LabelFit.Wide : LabelFit.None;
     }
 
     /// <summary>Lays out labels in a separate row without overlap. Longer gaps take precedence.</summary>
-    public static IReadOnlyList<(LaneBox Box, string Label, Room Room)> InARow(IReadOnlyList<LaneBox> boxes, Func<LaneBox, string> label)
+    public static IReadOnlyList<(LaneBox Box, string Label, LabelFit Fit)> LayOutRow(IReadOnlyList<LaneBox> boxes, Func<LaneBox, string> label)
     {
-        var row = boxes.OrderByDescending(b => b.Length).Take(Most).Select(b => (Box: b, Label: label(b))).ToList();
-        var narrow = Fitting(row, Narrow, []);
+        var row = boxes.OrderByDescending(b => b.Length).Take(MaxLabels).Select(b => (Box: b, Label: label(b))).ToList();
+        var narrow = Fitting(row, NarrowWidth, []);
         // Every label that is shown on a phone is also shown on a wide screen.
-        var broad = Fitting(row, Broad, narrow);
-        return [.. row.Select((r, i) => (r.Box, r.Label, narrow.Contains(i) ? Room.Always : broad.Contains(i) ? Room.Wide : Room.None))];
+        var wide = Fitting(row, WideWidth, narrow);
+        return [.. row.Select((r, i) => (r.Box, r.Label, narrow.Contains(i) ? LabelFit.Always : wide.Contains(i) ? LabelFit.Wide : LabelFit.None))];
     }
 
     /// <summary>Returns the text anchor that keeps a label at this position inside the lane.</summary>
-    public static string Anchor(double place) => place < 8 ? "start" : place > 92 ? "end" : "middle";
+    public static string Anchor(double position) => position < 8 ? "start" : position > 92 ? "end" : "middle";
 
     private static List<int> Fitting(List<(LaneBox Box, string Label)> row, double width, List<int> first)
     {
-        var taken = new List<(double Left, double Right)>();
+        var occupied = new List<(double Left, double Right)>();
         var fitting = new List<int>();
         foreach (var i in first.Concat(Enumerable.Range(0, row.Count)))
         {
-            var centre = row[i].Box.Left + row[i].Box.Width / 2;
-            var (at, length) = (centre / 100 * width, row[i].Label.Length * Letter + Padding);
-            var left = Anchor(centre) switch { "start" => at, "end" => at - length, _ => at - length / 2 };
-            if (taken.Exists(t => left < t.Right && t.Left < left + length))
+            var center = row[i].Box.Left + row[i].Box.Width / 2;
+            var (at, length) = (center / 100 * width, row[i].Label.Length * CharacterWidth + Padding);
+            var left = Anchor(center) switch { "start" => at, "end" => at - length, _ => at - length / 2 };
+            if (occupied.Exists(t => left < t.Right && t.Left < left + length))
                 continue;
-            taken.Add((left, left + length));
+            occupied.Add((left, left + length));
             fitting.Add(i);
         }
 

@@ -10,14 +10,14 @@ namespace AspireElection.Dashboard.Timeline;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, TimeSpan? Gap)
 {
-    private const double LongestMs = 10 * 365.0 * 24 * 3600 * 1000;
+    private const double MaxMs = 10 * 365.0 * 24 * 3600 * 1000;
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether the gap may have been longer.</summary>
     public bool IsAtLeast => Transition.IsAtLeast;
 
     /// <summary>The upper bound of the gap, or null if unknown.</summary>
-    public TimeSpan? Most => Transition.SilenceMs is > 0 and <= LongestMs and var longer ? Gap + TimeSpan.FromMilliseconds(longer) : Gap;
+    public TimeSpan? MaxGap => Transition.SilenceMs is > 0 and <= MaxMs and var silenceMs ? Gap + TimeSpan.FromMilliseconds(silenceMs) : Gap;
 
     /// <summary>How far the leader's clock was ahead of the others, or zero if the skew is under a second.</summary>
     public TimeSpan ClockAhead => (Transition.At - At).Duration() < Tolerance ? TimeSpan.Zero : Transition.At - At;
@@ -34,26 +34,26 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
     /// <param name="until">The latest time for which the state is known.</param>
     public static IReadOnlyList<PlacedTransition> Place(IReadOnlyList<Transition> history, Leader? leader, DateTimeOffset until)
     {
-        var told = history.Select(t => t.At > until && leader is { } now && now.Term == t.Term ? now.Since : t.At).ToArray();
-        var agreeing = LongestRising(told, until);
+        var timestamps = history.Select(t => t.At > until && leader is { } now && now.Term == t.Term ? now.Since : t.At).ToArray();
+        var consistent = LongestNonDecreasing(timestamps, until);
         var placed = new PlacedTransition[history.Count];
-        var next = agreeing.Count;
+        var next = consistent.Count;
         var later = until;
         for (var i = history.Count - 1; i >= 0; i--)
         {
-            if (next > 0 && agreeing[next - 1] == i)
+            if (next > 0 && consistent[next - 1] == i)
             {
                 next--;
-                later = told[i];
+                later = timestamps[i];
             }
             else
             {
                 // Clamp the time between the previous consistent transition and the next transition.
-                var earlier = next > 0 ? told[agreeing[next - 1]] : DateTimeOffset.MinValue;
-                later = told[i] > later ? later : told[i] < earlier ? earlier : told[i];
+                var earlier = next > 0 ? timestamps[consistent[next - 1]] : DateTimeOffset.MinValue;
+                later = timestamps[i] > later ? later : timestamps[i] < earlier ? earlier : timestamps[i];
             }
 
-            placed[i] = new PlacedTransition(history[i], later, Length(history[i]));
+            placed[i] = new PlacedTransition(history[i], later, GapOf(history[i]));
         }
 
         return placed;
@@ -62,7 +62,7 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
     /// <summary>
     /// Returns the indices of a longest non-decreasing subsequence of the times up to <paramref name="until"/>.
     /// </summary>
-    private static List<int> LongestRising(DateTimeOffset[] times, DateTimeOffset until)
+    private static List<int> LongestNonDecreasing(DateTimeOffset[] times, DateTimeOffset until)
     {
         var ends = new List<int>();
         var before = new int[times.Length];
@@ -84,17 +84,17 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
                 ends[low] = i;
         }
 
-        var rising = new List<int>();
+        var indices = new List<int>();
         for (var i = ends.Count == 0 ? -1 : ends[^1]; i >= 0; i = before[i])
-            rising.Add(i);
-        rising.Reverse();
-        return rising;
+            indices.Add(i);
+        indices.Reverse();
+        return indices;
     }
 
     /// <summary>
     /// Returns the leaderless time, or null if it is implausible (store entries are untrusted). It is also null for an
     /// unknown reason, because the new leader then did not observe the end of the previous term.
     /// </summary>
-    private static TimeSpan? Length(Transition transition) =>
-        transition is { LeaderlessMs: >= 0 and <= LongestMs and var ms, Reason: not "unknown" } ? TimeSpan.FromMilliseconds(ms) : null;
+    private static TimeSpan? GapOf(Transition transition) =>
+        transition is { LeaderlessMs: >= 0 and <= MaxMs and var ms, Reason: not "unknown" } ? TimeSpan.FromMilliseconds(ms) : null;
 }

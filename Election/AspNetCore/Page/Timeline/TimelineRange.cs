@@ -5,32 +5,32 @@ namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>The time span that a timeline shows.</summary>
 /// <param name="Name">The value of the <c>range</c> query parameter.</param>
-/// <param name="Words">The label, for display.</param>
+/// <param name="Label">The label, for display.</param>
 /// <param name="Length">The duration from the left edge to the right edge.</param>
 /// <param name="Tick">The interval between axis ticks.</param>
 /// <param name="Format">The format of the axis labels.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TimelineRange(string Name, string Words, TimeSpan Length, TimeSpan Tick, string Format)
+public sealed record TimelineRange(string Name, string Label, TimeSpan Length, TimeSpan Tick, string Format)
 {
     public static readonly TimelineRange Minute = new("1m", "1 min", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(15), "HH:mm:ss");
 
-    public static readonly TimelineRange Quarter = new("15m", "15 min", TimeSpan.FromMinutes(15), TimeSpan.FromMinutes(5), "HH:mm");
+    public static readonly TimelineRange QuarterHour = new("15m", "15 min", TimeSpan.FromMinutes(15), TimeSpan.FromMinutes(5), "HH:mm");
 
     public static readonly TimelineRange Day = new("24h", "24 h", TimeSpan.FromHours(24), TimeSpan.FromHours(6), "HH:mm");
 
     /// <summary>Fits the recorded history of the last 15 minutes; see <see cref="TimelineWindow"/>.</summary>
-    public static readonly TimelineRange Auto = Quarter with { Name = "auto", Words = "Auto" };
+    public static readonly TimelineRange Auto = QuarterHour with { Name = "auto", Label = "Auto" };
 
-    public static IReadOnlyList<TimelineRange> All { get; } = [Auto, Minute, Quarter, Day];
+    public static IReadOnlyList<TimelineRange> All { get; } = [Auto, Minute, QuarterHour, Day];
 
     /// <summary>The range that is used if the URL does not specify one.</summary>
     public static TimelineRange Default => Auto;
 
     /// <summary>Returns the range with this name, the default for an empty name, or null for an unknown name.</summary>
-    public static TimelineRange? Named(string? name) => string.IsNullOrEmpty(name) ? Default : All.FirstOrDefault(r => r.Name == name);
+    public static TimelineRange? Find(string? name) => string.IsNullOrEmpty(name) ? Default : All.FirstOrDefault(r => r.Name == name);
 
     /// <summary>The interval at which a live timeline advances.</summary>
     internal TimeSpan Step => TimeSpan.FromSeconds(Math.Clamp(Length.TotalSeconds / 90, 2, 300));
 
-    public string Time(DateTimeOffset when) => when.UtcDateTime.ToString(Format, CultureInfo.InvariantCulture);
+    public string FormatTime(DateTimeOffset when) => when.UtcDateTime.ToString(Format, CultureInfo.InvariantCulture);
 }

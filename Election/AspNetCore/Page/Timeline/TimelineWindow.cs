@@ -29,7 +29,7 @@ internal sealed record TimelineWindow(DateTimeOffset From, DateTimeOffset To, Ti
     /// Returns the window of a view. A fixed range always has its full length. <see cref="TimelineRange.Auto"/> omits
     /// the leading part for which there is no data, so a newly started election fills the timeline.
     /// </summary>
-    public static TimelineWindow Create(Course timeline, IReadOnlyList<JobState> jobs, PageView view, DateTimeOffset now)
+    public static TimelineWindow Create(LeadershipTimeline timeline, IReadOnlyList<JobState> jobs, PageView view, DateTimeOffset now)
     {
         var range = view.Range;
         var end = view.At is { } at && at + range.Length / 2 < now ? at + range.Length / 2 : now;
@@ -46,9 +46,9 @@ internal sealed record TimelineWindow(DateTimeOffset From, DateTimeOffset To, Ti
 
     /// <summary>Returns the time of the first known state or job run in an interval, or null if there is none.</summary>
     private static DateTimeOffset? FindDataStart(
-        Course timeline, IReadOnlyList<JobState> jobs, DateTimeOffset from, DateTimeOffset to)
+        LeadershipTimeline timeline, IReadOnlyList<JobState> jobs, DateTimeOffset from, DateTimeOffset to)
     {
-        var states = timeline.Between(from, to).Where(s => s.Kind != StretchKind.Unknown).Select(s => s.From);
+        var states = timeline.Between(from, to).Where(s => s.Kind != SegmentKind.Unknown).Select(s => s.From);
         var runs = jobs.SelectMany(j => j.LastRuns).Select(r => r.Started).Where(t => t >= from && t <= to);
         var start = states.Concat(runs).Min(t => (DateTimeOffset?)t);
         // If the data covers the whole interval, the window slides like a fixed range.
@@ -59,9 +59,9 @@ internal sealed record TimelineWindow(DateTimeOffset From, DateTimeOffset To, Ti
     /// Returns the right edge of a live timeline. It advances in steps, because every move changes the whole lane and
     /// must be sent to the browser. A change of state since the last step is shown immediately.
     /// </summary>
-    private static DateTimeOffset LiveEnd(Course timeline, TimelineRange scale, DateTimeOffset now)
+    private static DateTimeOffset LiveEnd(LeadershipTimeline timeline, TimelineRange scale, DateTimeOffset now)
     {
         var lastStep = new DateTimeOffset(now.UtcTicks / scale.Step.Ticks * scale.Step.Ticks, TimeSpan.Zero);
-        return timeline.Stretches[^1].From < lastStep ? lastStep : now;
+        return timeline.Segments[^1].From < lastStep ? lastStep : now;
     }
 }

@@ -5,23 +5,23 @@ namespace AspireElection.Dashboard.Watching;
 /// <summary>Notifies any number of waiters that something changed. It carries no data.</summary>
 internal sealed class ChangeSignal
 {
-    private TaskCompletionSource _next = New();
+    private TaskCompletionSource _next = CreateSource();
 
     /// <summary>
     /// Completes on the next change. Get the task before reading the state, or a change in between is missed.
     /// </summary>
     public Task Next => Volatile.Read(ref _next).Task;
 
-    public void Raise() => Interlocked.Exchange(ref _next, New()).SetResult();
+    public void Raise() => Interlocked.Exchange(ref _next, CreateSource()).SetResult();
 
-    /// <summary>Waits until <paramref name="change"/> completes or <paramref name="bound"/> elapses.</summary>
-    public static async Task WaitAsync(Task change, TimeSpan bound, CancellationToken stopping)
+    /// <summary>Waits until <paramref name="change"/> completes or <paramref name="timeout"/> elapses.</summary>
+    public static async Task WaitAsync(Task change, TimeSpan timeout, CancellationToken stopping)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        await Task.WhenAny(change, Task.Delay(bound, BootClock.Instance, limit.Token));
-        await limit.CancelAsync();
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        await Task.WhenAny(change, Task.Delay(timeout, BootClock.Instance, cancellation.Token));
+        await cancellation.CancelAsync();
         stopping.ThrowIfCancellationRequested();
     }
 
-    private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

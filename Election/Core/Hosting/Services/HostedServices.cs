@@ -18,5 +18,5 @@ internal sealed record HostedServices(
 {
     private readonly ConditionalWeakTable<Leadership, ServiceOrder> _orders = [];
 
-    public ServiceOrder OrderOf(Leadership held) => _orders.GetValue(held, _ => new ServiceOrder(Registrations, Host, held, Clock));
+    public ServiceOrder OrderOf(Leadership leadership) => _orders.GetValue(leadership, _ => new ServiceOrder(Registrations, Host, leadership, Clock));
 }

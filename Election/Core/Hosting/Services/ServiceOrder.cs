@@ -7,13 +7,13 @@ namespace AspireElection.Hosting;
 /// The order in which the hosted services of one term start and stop. Each service is a separate job, so that one can
 /// restart alone.
 /// </summary>
-internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, HostOptions host, Leadership held, TimeProvider clock)
+internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, HostOptions host, Leadership leadership, TimeProvider clock)
 {
     /// <summary>
     /// How long a start waits for a service that is backing off, or for one from
     /// <see cref="ElectionBuilder.AddLeaderService{TService}"/>, whose <c>StartAsync</c> may run for the whole term.
     /// </summary>
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan StartWaitTimeout = TimeSpan.FromSeconds(3);
 
     private readonly PhaseSequence _start = new(services.Count, phases: 3, host.ServicesStartConcurrently, isReversed: false);
     private readonly PhaseSequence _stop = new(services.Count, phases: 4, host.ServicesStopConcurrently, isReversed: true);
@@ -27,7 +27,7 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
         {
             Interlocked.Exchange(ref _isActive[service], 0);
             _start.Withdraw(service);
-            if (held.Resigning.IsCancellationRequested)
+            if (leadership.Resigning.IsCancellationRequested)
                 _stop.Withdraw(service);
         });
     }
@@ -35,11 +35,11 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
     /// <summary>Invokes a start phase after the preceding services have completed theirs.</summary>
     public async Task StartAsync(int service, int phase, Func<Task> call, CancellationToken cancellationToken)
     {
-        var turn = _start.TurnOf(service, phase);
-        if (!await turn.CompletesWithinAsync(StartPatience, clock, cancellationToken))
+        var ready = _start.WhenReady(service, phase);
+        if (!await ready.CompletesWithinAsync(StartWaitTimeout, clock, cancellationToken))
         {
             Withdraw(_start, other => !IsActive(other) || services[other].RestartsAfterReturn);
-            await turn.WaitAsync(cancellationToken);
+            await ready.WaitAsync(cancellationToken);
         }
 
         cancellationToken.ThrowIfCancellationRequested();
@@ -53,7 +53,7 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
     /// </summary>
     public async Task StopAsync(int service, int phase, Func<Task> call, long deadline)
     {
-        if (!held.Resigning.IsCancellationRequested)
+        if (!leadership.Resigning.IsCancellationRequested)
         {
             await call();
             return;
@@ -63,7 +63,7 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
         // The earlier phases were not reported if the stop began as a restart.
         for (var earlier = 0; earlier < phase; earlier++)
             _stop.Complete(service, earlier);
-        await _stop.TurnOf(service, phase).CompletesWithinAsync(clock.Until(deadline), clock, held.Lost);
+        await _stop.WhenReady(service, phase).CompletesWithinAsync(clock.Until(deadline), clock, leadership.Lost);
         try
         {
             await call();
@@ -76,9 +76,9 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
 
     private bool IsActive(int service) => Volatile.Read(ref _isActive[service]) == 1;
 
-    private void Withdraw(PhaseSequence sequence, Func<int, bool> which)
+    private void Withdraw(PhaseSequence sequence, Func<int, bool> predicate)
     {
-        foreach (var service in Enumerable.Range(0, services.Count).Where(which))
+        foreach (var service in Enumerable.Range(0, services.Count).Where(predicate))
             sequence.Withdraw(service);
     }
 }

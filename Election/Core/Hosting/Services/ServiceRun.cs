@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.Hosting;
 
 /// <summary>The lifecycle calls of one start of a hosted service.</summary>
-internal sealed class ServiceRun(IHostedService service, HostedServices services, ServiceOrder order, int position, Leadership held) : IDisposable
+internal sealed class ServiceRun(IHostedService service, HostedServices services, ServiceOrder order, int position, Leadership leadership) : IDisposable
 {
     // BackgroundService links its stopping token to this one. The host never cancels it after the start, so that
     // StopAsync is what ends ExecuteAsync.
@@ -19,14 +19,14 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
     public async Task StartAsync(CancellationToken stopping)
     {
         using var timeout = new CancellationTokenSource(services.Host.StartupTimeout, services.Clock);
-        await using var whenLate = timeout.Token.Register(_start.Cancel);
+        await using var whenTimedOut = timeout.Token.Register(_start.Cancel);
         await using var whenStopped = stopping.Register(_start.Cancel);
         var token = _start.Token;
         await order.StartAsync(position, 0, () => _lifecycle?.StartingAsync(token) ?? Task.CompletedTask, token);
         // Use a dedicated thread, because StartAsync may block and lease renewals need the thread pool.
         await order.StartAsync(position, 1, async () =>
         {
-            await ElectionThreads.OfProcess.StartApart(() => service.StartAsync(token));
+            await ElectionThreads.Default.StartLongRunning(() => service.StartAsync(token));
             _isStarted = true;
         }, token);
         await order.StartAsync(position, 2, async () =>
@@ -60,10 +60,10 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
         // time.
         var deadline = services.Clock.After(services.DrainLimit / 2);
         using var limit = new CancellationTokenSource(services.DrainLimit, services.Clock);
-        await using var whenLost = held.Lost.Register(limit.Cancel);
+        await using var whenLost = leadership.Lost.Register(limit.Cancel);
         // Another node may lead after the limit, so cancel the work even if an overridden StopAsync never calls the
         // base class.
-        await using var whenOver = limit.Token.Register(_start.Cancel);
+        await using var whenLimitReached = limit.Token.Register(_start.Cancel);
         await CallAsync(0, () => _lifecycle?.StoppingAsync(limit.Token) ?? Task.CompletedTask);
         await CallAsync(1, () => service.StopAsync(limit.Token));
         await CallAsync(2, () => _lifecycle?.StoppedAsync(limit.Token) ?? Task.CompletedTask);
@@ -77,7 +77,7 @@ internal sealed class ServiceRun(IHostedService service, HostedServices services
         await CallAsync(3, () => disposal.DisposeAsync().AsTask());
         // In the generic host, process exit stops a loop that runs on the start token. Here the process may keep
         // running.
-        if (held.ToldToStopBecause != LossReason.Stopped)
+        if (leadership.StopReason != LossReason.Stopped)
             await collect(_start.CancelAsync);
 
         Task CallAsync(int phase, Func<Task> call) => collect(() => order.StopAsync(position, phase, call, deadline));

@@ -12,32 +12,32 @@ internal sealed class JobCatalogWriter(IReadOnlyList<JobRun> jobs, ILedger ledge
     /// <summary>Lets the jobs of a new term start first.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
 
-    public Task BeginAsync(Leadership held)
+    public Task StartAsync(Leadership leadership)
     {
-        _ = RecordAsync(held);
+        _ = RecordAsync(leadership);
         return Task.CompletedTask;
     }
 
-    private async Task RecordAsync(Leadership held)
+    private async Task RecordAsync(Leadership leadership)
     {
         for (var pause = Delay; ; pause = retryPeriod)
         {
-            await BootClock.Instance.PauseAsync(pause, held.Resigning);
-            if (held.Resigning.IsCancellationRequested || await TryRecordAsync(held))
+            await BootClock.Instance.PauseAsync(pause, leadership.Resigning);
+            if (leadership.Resigning.IsCancellationRequested || await TryRecordAsync(leadership))
                 return;
         }
     }
 
-    private async Task<bool> TryRecordAsync(Leadership held)
+    private async Task<bool> TryRecordAsync(Leadership leadership)
     {
         await throttle.WaitAsync(CancellationToken.None);
         try
         {
             // An election that never had a job needs no catalog.
-            if (jobs.Count > 0 || (await ledger.ReadAsync(held.Term.Election, JobState.KeyPrefix, held.Resigning)).Count > 0)
+            if (jobs.Count > 0 || (await ledger.ReadAsync(leadership.Term.Election, JobState.KeyPrefix, leadership.Resigning)).Count > 0)
             {
-                var catalog = new JobCatalog(held.Token, jobs.ToDictionary(job => job.Name, job => job.Settings.Schedule.Version));
-                await ledger.WriteAsync(held.Term, JobCatalog.Key, catalog.ToJson(), held.Resigning);
+                var catalog = new JobCatalog(leadership.Token, jobs.ToDictionary(job => job.Name, job => job.Settings.Schedule.Version));
+                await ledger.WriteAsync(leadership.Term, JobCatalog.Key, catalog.ToJson(), leadership.Resigning);
             }
 
             return true;

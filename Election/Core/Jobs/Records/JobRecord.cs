@@ -10,7 +10,7 @@ namespace AspireElection.Jobs;
 /// <param name="Versions">The recent versions that succeeded, oldest first.</param>
 internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, IReadOnlyList<string> Versions)
 {
-    public const int VersionsKept = 50;
+    public const int MaxVersions = 50;
 
     /// <summary>
     /// Earlier releases neither overwrite this key nor mistake its value, an array, for a job's state.
@@ -36,10 +36,10 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         return new JobRecord(state, runs, Recent(versions.OfType<string>()));
     }
 
-    /// <summary>The newest <see cref="VersionsKept"/> distinct versions, oldest first.</summary>
-    public static IReadOnlyList<string> Recent(IEnumerable<string> versions) => [.. versions.Reverse().Distinct().Take(VersionsKept).Reverse()];
+    /// <summary>The newest <see cref="MaxVersions"/> distinct versions, oldest first.</summary>
+    public static IReadOnlyList<string> Recent(IEnumerable<string> versions) => [.. versions.Reverse().Distinct().Take(MaxVersions).Reverse()];
 
-    public static IReadOnlyList<string> ParseVersions(string? json) => (json is null ? null : ForeignJson.Parse(json, VersionsJson.Default.IReadOnlyListString)) ?? [];
+    public static IReadOnlyList<string> ParseVersions(string? json) => (json is null ? null : UntrustedJson.Parse(json, VersionsJson.Default.IReadOnlyListString)) ?? [];
 
     public static string ToJson(IReadOnlyList<string> versions) => JsonSerializer.Serialize(versions, VersionsJson.Default.IReadOnlyListString);
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -17,7 +18,11 @@ public sealed record JobState
     public const int DurationsKept = 20;
 
     /// <summary>The maximum length of <see cref="LastError"/>, in characters.</summary>
-    public const int LongestError = 4000;
+    public const int MaxErrorLength = 4000;
+
+    /// <summary>The previous name of <see cref="MaxErrorLength"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public const int LongestError = MaxErrorLength;
 
     internal const string Removed = "removed: the leader's build does not have this job";
 
@@ -61,7 +66,7 @@ public sealed record JobState
     public string? LastNode { get; init; }
 
     /// <summary>
-    /// Gets the error message of the last run, truncated to <see cref="LongestError"/> characters, or null if the run
+    /// Gets the error message of the last run, truncated to <see cref="MaxErrorLength"/> characters, or null if the run
     /// did not fail.
     /// </summary>
     public string? LastError { get; init; }
@@ -110,15 +115,15 @@ public sealed record JobState
 
     /// <summary>The name comes from the key, because the value could claim the name of another job.</summary>
     private static JobState? ForDisplay(string job, JobRecord record) =>
-        record.State is { } state ? state with { Job = ForeignText.Line(job), LastRuns = record.Runs } : null;
+        record.State is { } state ? state with { Job = UntrustedText.Line(job), LastRuns = record.Runs } : null;
 
-    private static DateTimeOffset? Reasonable(DateTimeOffset? time) => time is { Year: >= 2000 and < 2200 } ? time : null;
+    private static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) => time is { Year: >= 2000 and < 2200 } ? time : null;
 
     /// <summary>Returns the state after a run that finished, successfully or not, without being interrupted.</summary>
-    internal JobState Ended(TimeSpan took) => this with
+    internal JobState WithFinishedRun(TimeSpan duration) => this with
     {
-        LastDurationMs = took.TotalMilliseconds,
-        DurationsMs = [.. DurationsMs.Append(Math.Round(took.TotalMilliseconds, 3)).TakeLast(DurationsKept)],
+        LastDurationMs = duration.TotalMilliseconds,
+        DurationsMs = [.. DurationsMs.Append(Math.Round(duration.TotalMilliseconds, 3)).TakeLast(DurationsKept)],
         Runs = Runs + 1,
     };
 
@@ -144,16 +149,16 @@ public sealed record JobState
     /// </summary>
     internal static JobState? FromJson(string json)
     {
-        return ForeignJson.Parse(json, JobStateJson.Default.JobState) is { } read
-            ? read with
+        return UntrustedJson.Parse(json, JobStateJson.Default.JobState) is { } parsed
+            ? parsed with
             {
-                Schedule = ForeignText.Line(read.Schedule),
-                State = ForeignText.Line(read.State),
-                LastNode = ForeignText.Line(read.LastNode),
-                LastError = ForeignText.Lines(read.LastError, LongestError),
-                DurationsMs = [.. read.DurationsMs.TakeLast(DurationsKept)],
-                LastRun = Reasonable(read.LastRun),
-                NextRun = Reasonable(read.NextRun),
+                Schedule = UntrustedText.Line(parsed.Schedule),
+                State = UntrustedText.Line(parsed.State),
+                LastNode = UntrustedText.Line(parsed.LastNode),
+                LastError = UntrustedText.Lines(parsed.LastError, MaxErrorLength),
+                DurationsMs = [.. parsed.DurationsMs.TakeLast(DurationsKept)],
+                LastRun = NullIfImplausible(parsed.LastRun),
+                NextRun = NullIfImplausible(parsed.NextRun),
             }
             : null;
     }

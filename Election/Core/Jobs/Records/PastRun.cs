@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using AspireElection.Stores;
@@ -14,7 +15,11 @@ public sealed record PastRun
     /// The maximum length of <see cref="Error"/>, in characters. <see cref="JobState.LastError"/> keeps more of the
     /// latest error.
     /// </summary>
-    public const int LongestError = 300;
+    public const int MaxErrorLength = 300;
+
+    /// <summary>The previous name of <see cref="MaxErrorLength"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public const int LongestError = MaxErrorLength;
 
     /// <summary>Appended to the ledger key of the job's state to form the key of its runs.</summary>
     internal const string KeySuffix = "/runs";
@@ -44,7 +49,7 @@ public sealed record PastRun
     public double? DurationMs { get; init; }
 
     /// <summary>
-    /// Gets the error message, truncated to <see cref="LongestError"/> characters, or null if the run did not fail.
+    /// Gets the error message, truncated to <see cref="MaxErrorLength"/> characters, or null if the run did not fail.
     /// </summary>
     public string? Error { get; init; }
 
@@ -55,14 +60,14 @@ public sealed record PastRun
     /// </summary>
     internal static IReadOnlyList<PastRun> FromJson(string? json)
     {
-        var runs = json is null ? null : ForeignJson.Parse(json, PastRunsJson.Default.IReadOnlyListPastRun);
+        var runs = json is null ? null : UntrustedJson.Parse(json, PastRunsJson.Default.IReadOnlyListPastRun);
         return
         [
             .. (runs ?? []).TakeLast(Kept).Where(r => r is { Node: not null, Outcome: not null }).Select(r => r with
             {
-                Node = ForeignText.Line(r.Node),
-                Outcome = ForeignText.Line(r.Outcome),
-                Error = ForeignText.Line(r.Error, LongestError),
+                Node = UntrustedText.Line(r.Node),
+                Outcome = UntrustedText.Line(r.Outcome),
+                Error = UntrustedText.Line(r.Error, MaxErrorLength),
             }),
         ];
     }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AspireElection.Jobs;
 
 /// <summary>
@@ -15,14 +17,14 @@ public sealed record JobRetry
     /// Gets a policy that never retries. The job runs again at its next scheduled time or, for a run-once job, under
     /// the next leader.
     /// </summary>
-    public static JobRetry Never { get; } = new() { MostTimes = 0 };
+    public static JobRetry Never { get; } = new() { MaxRetries = 0 };
 
     /// <summary>
     /// Gets the maximum number of retries before the job waits for its next scheduled run. The default is null, which
     /// means no limit.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
-    public int? MostTimes
+    public int? MaxRetries
     {
         get;
         init
@@ -32,34 +34,46 @@ public sealed record JobRetry
         }
     }
 
+    /// <summary>The previous name of <see cref="MaxRetries"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public int? MostTimes { get => MaxRetries; init => MaxRetries = value; }
+
     /// <summary>Gets the delay before the first retry. The default is 1 second.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
-    public TimeSpan FirstPause { get; init => field = AboveZero(value); } = TimeSpan.FromSeconds(1);
+    public TimeSpan InitialDelay { get; init => field = EnsurePositive(value); } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The previous name of <see cref="InitialDelay"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TimeSpan FirstPause { get => InitialDelay; init => InitialDelay = value; }
 
     /// <summary>Gets the maximum delay between retries. The default is 5 minutes.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
-    public TimeSpan LongestPause { get; init => field = AboveZero(value); } = TimeSpan.FromMinutes(5);
+    public TimeSpan MaxDelay { get; init => field = EnsurePositive(value); } = TimeSpan.FromMinutes(5);
+
+    /// <summary>The previous name of <see cref="MaxDelay"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TimeSpan LongestPause { get => MaxDelay; init => MaxDelay = value; }
 
     /// <summary>
     /// Gets the maximum duration of one run, after which its token is canceled and the run fails. The default is null,
     /// which means no limit.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
-    public TimeSpan? TimeLimit { get; init => field = value is { } limit ? AboveZero(limit) : null; }
+    public TimeSpan? TimeLimit { get; init => field = value is { } limit ? EnsurePositive(limit) : null; }
 
     /// <summary>
     /// Returns the delay after the given number of consecutive failures, or null if the retries are exhausted.
     /// </summary>
-    internal TimeSpan? PauseAfter(int failures)
+    internal TimeSpan? GetDelay(int failures)
     {
-        if (failures > MostTimes)
+        if (failures > MaxRetries)
             return null;
         // Calculate with doubles, because repeated doubling would overflow a TimeSpan.
-        var seconds = FirstPause.TotalSeconds * Math.Pow(2, failures - 1);
-        return seconds < LongestPause.TotalSeconds ? TimeSpan.FromSeconds(seconds) : LongestPause;
+        var seconds = InitialDelay.TotalSeconds * Math.Pow(2, failures - 1);
+        return seconds < MaxDelay.TotalSeconds ? TimeSpan.FromSeconds(seconds) : MaxDelay;
     }
 
-    private static TimeSpan AboveZero(TimeSpan value)
+    private static TimeSpan EnsurePositive(TimeSpan value)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
         return value;

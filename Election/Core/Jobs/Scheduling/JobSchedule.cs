@@ -6,7 +6,7 @@ namespace AspireElection.Jobs;
 /// <summary>Specifies when a job runs: once, at an interval or on a cron schedule.</summary>
 public sealed record JobSchedule
 {
-    private readonly CronExpression? _hours;
+    private readonly CronExpression? _cron;
 
     private JobSchedule(string? version, TimeSpan? period)
     {
@@ -14,7 +14,7 @@ public sealed record JobSchedule
         Period = period;
     }
 
-    private JobSchedule(string expression, CronExpression hours, TimeZoneInfo zone) => (Expression, _hours, Zone) = (expression, hours, zone);
+    private JobSchedule(string expression, CronExpression cron, TimeZoneInfo zone) => (Expression, _cron, Zone) = (expression, cron, zone);
 
     /// <summary>The schedule of a hosted service, which starts with each term and runs until the term ends.</summary>
     internal static JobSchedule WhileLeading { get; } = new(null, null);
@@ -80,9 +80,9 @@ public sealed record JobSchedule
         {
             return new JobSchedule(normalized, CronSyntax.Parse(normalized), TimeZoneInfo.FindSystemTimeZoneById(timeZone));
         }
-        catch (CronFormatException wrong)
+        catch (CronFormatException formatError)
         {
-            throw new ArgumentException($"'{expression}' is not a valid cron expression: {wrong.Message}", nameof(expression), wrong);
+            throw new ArgumentException($"'{expression}' is not a valid cron expression: {formatError.Message}", nameof(expression), formatError);
         }
         catch (TimeZoneNotFoundException missing)
         {
@@ -110,5 +110,5 @@ public sealed record JobSchedule
     internal bool IsWhileLeading => this == WhileLeading;
 
     /// <summary>Returns the next cron occurrence after the given time, or null if there is none.</summary>
-    internal DateTimeOffset? NextAfter(DateTimeOffset time) => _hours!.GetNextOccurrence(time, Zone!);
+    internal DateTimeOffset? NextAfter(DateTimeOffset time) => _cron!.GetNextOccurrence(time, Zone!);
 }

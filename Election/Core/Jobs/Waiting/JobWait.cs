@@ -9,7 +9,7 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJobs jobs, JobRun job)
 {
-    private static readonly TimeSpan LongestPollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A leader that has the job records a catalog or a run within this time.</summary>
     private static readonly TimeSpan CatalogTimeout = TimeSpan.FromSeconds(2);
@@ -32,7 +32,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     private TimeProvider Clock => context.Clock;
 
     /// <summary>The maximum time that a leader needs to learn of a handover request from the heartbeats.</summary>
-    private TimeSpan HandoverTime => context.Times.Lease * 3;
+    private TimeSpan HandoverTime => context.Times.LeaseDuration * 3;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -41,7 +41,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         try
         {
             while (!await HasSucceededAsync(ended.Token))
-                await Task.Delay(context.Times.RetryPeriod < LongestPollInterval ? context.Times.RetryPeriod : LongestPollInterval, Clock, cancellationToken);
+                await Task.Delay(context.Times.RetryPeriod < MaxPollInterval ? context.Times.RetryPeriod : MaxPollInterval, Clock, cancellationToken);
         }
         finally
         {
@@ -72,20 +72,20 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
             return true;
         _log.Report(
             node.Context.Node.IsObserver ? $"this node is an observer, so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}"
-            : node.Leadership is { } held ? ActAsLeader(held, entries, record, cancellationToken)
+            : node.Leadership is { } leadership ? ActAsLeader(leadership, entries, record, cancellationToken)
             : ActAsFollower(entries, record));
         return false;
     }
 
     /// <summary>Returns the reason for waiting.</summary>
-    private string ActAsLeader(Leadership held, IReadOnlyDictionary<string, string> entries, JobRecord record, CancellationToken cancellationToken)
+    private string ActAsLeader(Leadership leadership, IReadOnlyDictionary<string, string> entries, JobRecord record, CancellationToken cancellationToken)
     {
-        var failed = Array.Find(_required, name => JobRecord.From(entries, name).Runs.Any(run => run.Term == held.Token && run.Outcome == JobRun.Failed));
+        var failed = Array.Find(_required, name => JobRecord.From(entries, name).Runs.Any(run => run.Term == leadership.Token && run.Outcome == JobRun.Failed));
         var blocksOtherWork = _handoverRequest is not null || jobs.Admission is { AdmitsAll: false };
         if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted && node.Loop.HasOtherCandidate)
         {
             WithdrawRequest();
-            var backoff = new JobRetry { FirstPause = HandoverTime, LongestPause = HandoverTime * 30 }.PauseAfter(++_failedHandovers)!.Value;
+            var backoff = new JobRetry { InitialDelay = HandoverTime, MaxDelay = HandoverTime * 30 }.GetDelay(++_failedHandovers)!.Value;
             _nextRequestAt = Clock.After(backoff);
             _yielding = node.JobClient.YieldLeadershipAsync(failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed", backoff, cancellationToken);
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
@@ -58,15 +59,15 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// </remarks>
     /// <param name="directory">The folder that would be passed to the constructor.</param>
     /// <returns>A description of the problem, or null if the folder is usable.</returns>
-    public static string? WhyUnusable(string directory)
+    public static string? FindFolderProblem(string directory)
     {
         try
         {
             var folder = new StoreFolder(directory, TimeProvider.System);
             return folder.Use(() =>
             {
-                Directory.CreateDirectory(folder.Seats);
-                using var trial = new FileStream(
+                Directory.CreateDirectory(folder.Leases);
+                using var probe = new FileStream(
                     Path.Combine(folder.Root, StoreFolder.UniqueName()), FileMode.CreateNew, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose);
                 return (string?)null;
             });
@@ -76,6 +77,10 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
             return StoreFolder.IsPermanent(unusable.InnerException) ? unusable.Message : null;
         }
     }
+
+    /// <summary>The previous name of <see cref="FindFolderProblem"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static string? WhyUnusable(string directory) => FindFolderProblem(directory);
 
     /// <inheritdoc/>
     public string Kind => "file";
@@ -88,11 +93,11 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
-        var files = Of(candidacy.Election);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposing.Token);
+        var files = GetFiles(candidacy.Election);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposing.Token);
         try
         {
-            return await files.Seat.AcquireAsync(candidacy, ending.Token);
+            return await files.Lease.AcquireAsync(candidacy, linked.Token);
         }
         catch (OperationCanceledException)
         {
@@ -107,7 +112,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        return Of(term.Election).Seat.RenewAsync(term, leaseDuration);
+        return GetFiles(term.Election).Lease.RenewAsync(term, leaseDuration);
     }
 
     /// <inheritdoc/>
@@ -116,14 +121,14 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        return Of(term.Election).Seat.ReleaseAsync(term);
+        return GetFiles(term.Election).Lease.ReleaseAsync(term);
     }
 
     /// <inheritdoc/>
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken)
     {
         lock (_gate)
-            _observations ??= new Observations(Kind, seat => Of(seat.Election).Seat.Watch(seat));
+            _observations ??= new Observations(Kind, observed => GetFiles(observed.Election).Lease.Watch(observed));
         return _observations.ObserveAsync(election, cancellationToken);
     }
 
@@ -144,7 +149,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     {
         using var detached = CallerContext.Leave();
         cancellationToken.ThrowIfCancellationRequested();
-        await _folder.Do(() => Of(election).Members.Leave(id));
+        await _folder.Run(() => GetFiles(election).Members.Leave(id));
     }
 
     /// <inheritdoc/>
@@ -162,7 +167,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        await Of(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value);
+        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value);
     }
 
     /// <inheritdoc/>
@@ -172,7 +177,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         ArgumentNullException.ThrowIfNull(term);
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         cancellationToken.ThrowIfCancellationRequested();
-        await Of(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep));
+        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep));
     }
 
     /// <inheritdoc/>
@@ -195,15 +200,15 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     private ValueTask<T> Use<T>(string election, Func<Files, T> use, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var files = Of(election);
+        var files = GetFiles(election);
         return ValueTask.FromResult(_folder.Use(() => use(files)));
     }
 
-    private Files Of(string election)
+    private Files GetFiles(string election)
     {
         ObjectDisposedException.ThrowIf(_disposing.IsCancellationRequested, this);
         return _elections.GetOrAdd(election, static (name, store) => new Files(
-            new FileSeat(new SeatFolder(name, store._folder, store.Watch), store.Clock),
+            new FileLease(new LeaseFolder(name, store._folder, store.Watch), store.Clock),
             new MemberFiles(store._folder.MembersOf(name), store._folder, store.Clock),
             new LedgerFiles(store._folder.LedgerOf(name), store._folder)), this);
     }
@@ -215,9 +220,9 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_disposing.IsCancellationRequested, this);
-            return _watch ??= FolderWatch.Rent(_folder.Seats);
+            return _watch ??= FolderWatch.Rent(_folder.Leases);
         }
     }
 
-    private sealed record Files(FileSeat Seat, MemberFiles Members, LedgerFiles Ledger);
+    private sealed record Files(FileLease Lease, MemberFiles Members, LedgerFiles Ledger);
 }

@@ -13,7 +13,7 @@ internal sealed class FolderWatch
     private readonly string _path;
     private readonly Dictionary<string, List<Action<string>>> _listeners = new(StringComparer.Ordinal);
     private FileSystemWatcher? _watcher;
-    private int _rents;
+    private int _referenceCount;
 
     private FolderWatch(string path) => _path = path;
 
@@ -28,7 +28,7 @@ internal sealed class FolderWatch
                 watch.Start();
             }
 
-            watch._rents++;
+            watch._referenceCount++;
             return watch;
         }
     }
@@ -38,7 +38,7 @@ internal sealed class FolderWatch
         FileSystemWatcher? last = null;
         lock (Gate)
         {
-            if (--_rents == 0)
+            if (--_referenceCount == 0)
             {
                 Shared.Remove(_path);
                 (last, _watcher) = (_watcher, null);
@@ -64,19 +64,19 @@ internal sealed class FolderWatch
     }
 
     /// <summary>Re-creates the watcher after a poll found a change that it did not report.</summary>
-    public void Renew()
+    public void Restart()
     {
-        FileSystemWatcher? deaf;
+        FileSystemWatcher? stale;
         lock (Gate)
         {
-            if (_rents == 0)
+            if (_referenceCount == 0)
                 return;
-            (deaf, _watcher) = (_watcher, null);
+            (stale, _watcher) = (_watcher, null);
             Start();
         }
 
-        deaf?.Dispose();
-        RingAll();
+        stale?.Dispose();
+        NotifyAll();
     }
 
     private void Start()
@@ -88,25 +88,25 @@ internal sealed class FolderWatch
                 IncludeSubdirectories = true,
                 NotifyFilter = NotifyFilters.FileName | NotifyFilters.DirectoryName | NotifyFilters.LastWrite,
             };
-            watcher.Created += (_, e) => Ring(e.Name);
-            watcher.Changed += (_, e) => Ring(e.Name);
-            watcher.Deleted += (_, e) => Ring(e.Name);
-            watcher.Renamed += (_, e) => Ring(e.Name);
-            watcher.Error += (_, _) => RingAll();
+            watcher.Created += (_, e) => Notify(e.Name);
+            watcher.Changed += (_, e) => Notify(e.Name);
+            watcher.Deleted += (_, e) => Notify(e.Name);
+            watcher.Renamed += (_, e) => Notify(e.Name);
+            watcher.Error += (_, _) => NotifyAll();
             watcher.EnableRaisingEvents = true;
             _watcher = watcher;
         }
-        catch (Exception none) when (none is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The system has no watchers left, or the folder was deleted. Listeners fall back to polling.
         }
     }
 
-    private void Ring(string? name)
+    private void Notify(string? name)
     {
         if (name is null)
             return;
-        var child = name.IndexOf(Path.DirectorySeparatorChar, StringComparison.Ordinal) is var cut and >= 0 ? name[..cut] : name;
+        var child = name.IndexOf(Path.DirectorySeparatorChar, StringComparison.Ordinal) is var separator and >= 0 ? name[..separator] : name;
         Action<string>[] listeners;
         lock (_listeners)
             listeners = _listeners.TryGetValue(child, out var found) ? [.. found] : [];
@@ -114,7 +114,7 @@ internal sealed class FolderWatch
             listener(name);
     }
 
-    private void RingAll()
+    private void NotifyAll()
     {
         Action<string>[] all;
         lock (_listeners)

@@ -29,11 +29,11 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
     private const string DocumentExtension = ".ledger";
 
     /// <summary>A read has to be repeated only when the term changes during it, so few attempts are needed.</summary>
-    private const int ReadAttempts = 10;
+    private const int MaxReadAttempts = 10;
 
     private readonly Lock _gate = new();
-    private readonly List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> _waiting = [];
-    private bool _writes;
+    private readonly List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> _pending = [];
+    private bool _isWriting;
 
     public LedgerDocument Read()
     {
@@ -44,7 +44,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
                 return new LedgerDocument([], []);
             if (SharedFile.TryRead(FileOf(newest, DocumentExtension)) is { } text)
                 return Parse(newest, text);
-            if (attempt == ReadAttempts)
+            if (attempt == MaxReadAttempts)
                 throw new IOException($"The ledger file in '{path}' was repeatedly deleted while it was being read.");
         }
     }
@@ -53,45 +53,45 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
     public Task WriteAsync(Term term, Action<LedgerDocument> change)
     {
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_waiting)
+        lock (_pending)
         {
-            _waiting.Add((term, change, written));
-            if (_writes)
+            _pending.Add((term, change, written));
+            if (_isWriting)
                 return written.Task;
-            _writes = true;
+            _isWriting = true;
         }
 
-        _ = Apart.Start(() => Task.Run(WriteWaitingAsync));
+        _ = DetachedTask.Start(() => Task.Run(WritePendingAsync));
         return written.Task;
     }
 
-    private Task WriteWaitingAsync()
+    private Task WritePendingAsync()
     {
         while (true)
         {
-            List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> together;
-            lock (_waiting)
+            List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> batch;
+            lock (_pending)
             {
                 // Batch by term, because an older term may still be writing and each term is fenced separately.
-                together = [.. _waiting.Where(w => w.Term == _waiting[0].Term)];
-                _writes = together.Count > 0;
-                if (!_writes)
+                batch = [.. _pending.Where(w => w.Term == _pending[0].Term)];
+                _isWriting = batch.Count > 0;
+                if (!_isWriting)
                     return Task.CompletedTask;
-                _waiting.RemoveAll(together.Contains);
+                _pending.RemoveAll(batch.Contains);
             }
 
             try
             {
                 folder.Use(() =>
                 {
-                    Write(together[0].Term, document => together.ForEach(w => w.Change(document)));
+                    Write(batch[0].Term, document => batch.ForEach(w => w.Change(document)));
                     return true;
                 });
-                together.ForEach(w => w.Written.SetResult());
+                batch.ForEach(w => w.Written.SetResult());
             }
-            catch (Exception refused)
+            catch (Exception exception)
             {
-                together.ForEach(w => w.Written.SetException(refused));
+                batch.ForEach(w => w.Written.SetException(exception));
             }
         }
     }
@@ -101,28 +101,28 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         lock (_gate)
         {
             var own = (term.Token, Holder: StoreFolder.Digest(term.Candidate.ToString(), 16));
-            Pass(term, own);
-            var first = !File.Exists(FileOf(own, DocumentExtension));
-            if (first)
-                PutUpFence(term, own);
+            ThrowIfFenced(term, own);
+            var isFirstWrite = !File.Exists(FileOf(own, DocumentExtension));
+            if (isFirstWrite)
+                CreateFence(term, own);
             var document = Read();
             change(document);
             folder.Replace(
                 FileOf(own, DocumentExtension), JsonSerializer.Serialize(document, FileJson.Default.LedgerDocument), durable: true);
-            Pass(term, own);
-            if (first)
+            ThrowIfFenced(term, own);
+            if (isFirstWrite)
                 RemoveBelow(own.Token);
         }
     }
 
-    private void PutUpFence(Term term, (long Token, string Holder) own)
+    private void CreateFence(Term term, (long Token, string Holder) own)
     {
         Directory.CreateDirectory(path);
         var fence = FileOf(own, FenceExtension);
         SharedFile.Retry(() => File.OpenHandle(fence, FileMode.OpenOrCreate, FileAccess.Write, SharedFile.Unrestricted).Dispose());
         try
         {
-            Pass(term, own);
+            ThrowIfFenced(term, own);
         }
         catch (StaleTermException)
         {
@@ -132,7 +132,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         }
     }
 
-    private void Pass(Term term, (long Token, string Holder) own)
+    private void ThrowIfFenced(Term term, (long Token, string Holder) own)
     {
         foreach (var other in Names(FenceExtension).Concat(Names(DocumentExtension)))
         {
@@ -156,10 +156,10 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         {
             return JsonSerializer.Deserialize(text, FileJson.Default.LedgerDocument)!;
         }
-        catch (JsonException damage)
+        catch (JsonException exception)
         {
             // A corrupt ledger must not be treated as empty, because jobs would run a second time.
-            throw new IOException($"The ledger '{FileOf(name, DocumentExtension)}' is damaged: {damage.Message}", damage);
+            throw new IOException($"The ledger '{FileOf(name, DocumentExtension)}' is damaged: {exception.Message}", exception);
         }
     }
 

@@ -17,14 +17,14 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     /// Two writes within one tick of the file system's clock have the same timestamp, so a file that was younger than
     /// this when read is read again.
     /// </summary>
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan TimestampResolution = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The system clock that timestamps files, which may differ from the store's clock.</summary>
     private static readonly TimeProvider FilesClock = BootClock.Instance;
 
     private readonly Lock _gate = new();
-    private readonly SilentMembers<string> _silent = new(clock);
-    private Dictionary<string, MemberFile> _read = [];
+    private readonly HeartbeatTracker<string> _tracker = new(clock);
+    private Dictionary<string, MemberFile> _files = [];
 
     public IReadOnlyList<Member> Heartbeat(Member self)
     {
@@ -45,8 +45,8 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     {
         lock (_gate)
         {
-            Look();
-            return _read.Values.Select(f => f.Member).OfType<Member>().Ranked();
+            Refresh();
+            return _files.Values.Select(f => f.Member).OfType<Member>().Ranked();
         }
     }
 
@@ -63,24 +63,24 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     {
         lock (_gate)
         {
-            Look();
-            var stale = _silent.For(nodeTimeout);
+            Refresh();
+            var stale = _tracker.GetStale(nodeTimeout);
             foreach (var name in stale.Keys)
                 SharedFile.Delete(Path.Combine(path, name));
             return stale.Count;
         }
     }
 
-    private void Look()
+    private void Refresh()
     {
         var read = new Dictionary<string, MemberFile>();
         foreach (var name in StoreFolder.Names(path, Extension))
         {
             var info = new FileInfo(Path.Combine(path, name));
             var (written, length) = info.Exists ? (info.LastWriteTimeUtc, info.Length) : default;
-            if (!_read.TryGetValue(name, out var file) || file.Written != written || file.Length != length || !file.WasOld)
+            if (!_files.TryGetValue(name, out var file) || file.Written != written || file.Length != length || !file.WasOld)
             {
-                var wasOld = FilesClock.GetUtcNow().UtcDateTime - written > Tick;
+                var wasOld = FilesClock.GetUtcNow().UtcDateTime - written > TimestampResolution;
                 if (SharedFile.TryRead(info.FullName) is not { } text)
                     continue;
                 file = new MemberFile(written, length, wasOld, text, Parse(text));
@@ -89,8 +89,8 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
             read[name] = file;
         }
 
-        _read = read;
-        _silent.Saw(read.Select(f => (f.Key, f.Value.Text, clock.GetUtcNow() - f.Value.Member?.LastHeartbeat)));
+        _files = read;
+        _tracker.Update(read.Select(f => (f.Key, f.Value.Text, clock.GetUtcNow() - f.Value.Member?.LastHeartbeat)));
     }
 
     private sealed record MemberFile(DateTime Written, long Length, bool WasOld, string Text, Member? Member);
@@ -99,7 +99,7 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     /// Returns null for a file that a machine crash corrupted. Its owner rewrites it, or it is removed as stale.
     /// </summary>
     private static Member? Parse(string? text) =>
-        text is not null && ForeignJson.Parse(text, FileJson.Default.Member) is { Id: { NodeId: not null, Incarnation: not null } } member ? member : null;
+        text is not null && UntrustedJson.Parse(text, FileJson.Default.Member) is { Id: { NodeId: not null, Incarnation: not null } } member ? member : null;
 
     private string FileOf(CandidateId id) => Path.Combine(
         path, $"{StoreFolder.NameOf(id.NodeId)}~{StoreFolder.Digest(id.Incarnation, 16)}{Extension}");

@@ -10,7 +10,7 @@ internal static class NetworkFolder
     private static readonly string[] Types = ["nfs", "smb", "cifs", "afs", "afp", "webdav", "ncp", "coda"];
 
     /// <summary>Returns whether a file system type is a network file system.</summary>
-    public static bool Is(string type) => Types.Any(t => type.StartsWith(t, StringComparison.OrdinalIgnoreCase));
+    public static bool IsNetworkType(string type) => Types.Any(t => type.StartsWith(t, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether a full Windows path is a UNC path or is on a mapped network drive.</summary>
     public static bool IsWindowsShare(string path, Func<string, DriveType> driveTypeOf) => path switch
@@ -30,12 +30,12 @@ internal static class NetworkFolder
         {
             if (OperatingSystem.IsWindows())
                 return IsWindowsShare(folder, path => new DriveInfo(path).DriveType) ? "smb" : string.Empty;
-            var there = folder;
-            while (!Directory.Exists(there) && Path.GetDirectoryName(there) is { } above)
-                there = above;
-            return new DriveInfo(there).DriveFormat;
+            var existing = folder;
+            while (!Directory.Exists(existing) && Path.GetDirectoryName(existing) is { } parent)
+                existing = parent;
+            return new DriveInfo(existing).DriveFormat;
         }
-        catch (Exception unknown) when (unknown is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // A folder that cannot be queried is also unusable, which its first use reports.
             return string.Empty;

@@ -14,11 +14,11 @@ internal sealed class StoreFolder
     private const int WindowsInvalidName = unchecked((int)0x8007007B);
     private const int WindowsInvalidDirectory = unchecked((int)0x8007010B);
 
-    private static readonly TimeSpan LeftBehind = TimeSpan.FromHours(1);
+    private static readonly TimeSpan OrphanAge = TimeSpan.FromHours(1);
 
     /// <summary>A random ID is used because two containers that share the folder may both have process ID 1.</summary>
-    private static readonly string Process = Guid.NewGuid().ToString("N")[..12];
-    private static long _names;
+    private static readonly string ProcessNonce = Guid.NewGuid().ToString("N")[..12];
+    private static long _nameCounter;
 
     private readonly TimeProvider _clock;
     private readonly string _temporary;
@@ -31,7 +31,7 @@ internal sealed class StoreFolder
         _clock = clock;
         _isDefault = directory == FileStore.DefaultFolder;
         Root = Path.Combine(Path.GetFullPath(directory), "aspire-election");
-        Seats = Path.Combine(Root, "seats");
+        Leases = Path.Combine(Root, "seats");
         _temporary = Path.Combine(Root, "tmp");
     }
 
@@ -44,9 +44,9 @@ internal sealed class StoreFolder
     /// <summary>
     /// The only watched folder. It has one subfolder per election, with the term files and waiter files.
     /// </summary>
-    public string Seats { get; }
+    public string Leases { get; }
 
-    public string SeatOf(string election) => Path.Combine(Seats, NameOf(election));
+    public string LeaseOf(string election) => Path.Combine(Leases, NameOf(election));
 
     public string MembersOf(string election) => Path.Combine(Root, "members", NameOf(election));
 
@@ -56,10 +56,10 @@ internal sealed class StoreFolder
     /// Converts a name to a file name that is never <c>..</c> or a device name, and is unique even on a
     /// case-insensitive file system.
     /// </summary>
-    public static string NameOf(string name) => $"e-{Checked(name)}~{Digest(name, 8)}";
+    public static string NameOf(string name) => $"e-{ValidateName(name)}~{Digest(name, 8)}";
 
     /// <summary>Validates a name. Every name must pass this check before it becomes part of a path.</summary>
-    public static string Checked(string name) => ElectionOptionsValidator.IsName(name)
+    public static string ValidateName(string name) => ElectionOptionsValidator.IsName(name)
         ? name
         : throw new ArgumentException($"'{name}' is not a valid name. Use 1 to 128 characters of A-Z a-z 0-9 . _ -", nameof(name));
 
@@ -67,7 +67,7 @@ internal sealed class StoreFolder
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..characters];
 
     /// <summary>Returns a file name that is unique across all processes.</summary>
-    public static string UniqueName() => string.Create(CultureInfo.InvariantCulture, $"{Process}.{Interlocked.Increment(ref _names)}");
+    public static string UniqueName() => string.Create(CultureInfo.InvariantCulture, $"{ProcessNonce}.{Interlocked.Increment(ref _nameCounter)}");
 
     /// <summary>Replaces a file atomically, so that readers see either the old or the new content.</summary>
     /// <param name="path">The path of the file.</param>
@@ -117,7 +117,7 @@ internal sealed class StoreFolder
     }
 
     /// <summary>Runs an operation synchronously and returns a completed task.</summary>
-    public ValueTask Do(Action step) => Use(() =>
+    public ValueTask Run(Action step) => Use(() =>
     {
         step();
         return ValueTask.CompletedTask;
@@ -125,7 +125,7 @@ internal sealed class StoreFolder
 
     public T Use<T>(Func<T> use)
     {
-        if (!_isLocal && TypeOf(Root) is var type && NetworkFolder.Is(type))
+        if (!_isLocal && TypeOf(Root) is var type && NetworkFolder.IsNetworkType(type))
         {
             throw new StoreUnavailableException(
                 $"the election folder '{Root}' is on a network file system ({type}), which could cause two leaders. Choose a folder on a local disk, or another store.");
@@ -134,7 +134,7 @@ internal sealed class StoreFolder
         try
         {
             if (_isDefault && !_isLocal)
-                OwnFolder.Ensure(FileStore.DefaultFolder);
+                PrivateFolder.Ensure(FileStore.DefaultFolder);
             _isLocal = true;
             return use();
         }
@@ -160,7 +160,7 @@ internal sealed class StoreFolder
     {
         if (Interlocked.Exchange(ref _swept, 1) != 0)
             return;
-        var oldest = (_clock.GetUtcNow() - LeftBehind).UtcDateTime;
+        var oldest = (_clock.GetUtcNow() - OrphanAge).UtcDateTime;
         foreach (var path in Directory.EnumerateFiles(_temporary))
         {
             if (File.GetLastWriteTimeUtc(path) < oldest)

@@ -10,10 +10,10 @@ namespace AspireElection.Stores.Files;
 /// <param name="SeenAt">The timestamp at which this process first saw this content.</param>
 internal sealed record LastTerm(long Number, string Text, TermRecord? Record, long SeenAt)
 {
-    public bool SameAs(LastTerm? other) => other is not null && Number == other.Number && Text == other.Text;
+    public bool IsSameAs(LastTerm? other) => other is not null && Number == other.Number && Text == other.Text;
 
-    public Sighting ToSighting(TimeProvider clock) => Record is { Released: false } held
-        ? new Sighting(held.Leader, SeenAt + held.Lease.ToTicksOf(clock))
+    public Sighting ToSighting(TimeProvider clock) => Record is { Released: false } record
+        ? new Sighting(record.Leader, SeenAt + record.Lease.ToTicksOf(clock))
         : new Sighting(null, SeenAt, Record is not null);
 }
 
@@ -49,7 +49,7 @@ internal sealed record LastTerm(long Number, string Text, TermRecord? Record, lo
 /// restarted at 1, it could overwrite one of them, and a late release would free a lease that another node holds.
 /// </para>
 /// </remarks>
-internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
+internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
 {
     private const string Extension = ".term";
 
@@ -57,18 +57,18 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
     /// The number of previous term files to keep. Older files matter only to a candidate that was suspended for that
     /// many terms.
     /// </summary>
-    private const int Kept = 8;
+    private const int RetainedTerms = 8;
 
     /// <summary>
     /// The first number is rounded down to 100 ms, so that concurrent candidates compete for the same file.
     /// </summary>
-    private const long Step = 100_000;
+    private const long FirstNumberGranularity = 100_000;
 
     private readonly Lock _gate = new();
     private LastTerm _last = new(0, string.Empty, null, 0);
     private Task _rewriting = Task.CompletedTask;
 
-    public async ValueTask<LastTerm> LookAsync()
+    public async ValueTask<LastTerm> ReadLatestAsync()
     {
         // Only a wipe deletes the highest file, so a few retries are enough.
         for (var attempt = 0; ; attempt++)
@@ -82,7 +82,7 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
                 // Take the timestamp after the read, so that the lease is measured from a time when this version was
                 // already written.
                 var last = new LastTerm(number, text ?? string.Empty, TermRecord.Parse(text ?? string.Empty), clock.GetTimestamp());
-                return last.SameAs(_last) ? _last : _last = last;
+                return last.IsSameAs(_last) ? _last : _last = last;
             }
         }
     }
@@ -92,12 +92,12 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
     /// clocks were set back.
     /// </summary>
     public static long FirstNumber(long highestToken, DateTimeOffset now) =>
-        FencingToken.NextAt(0, highestToken, now) / Step * Step;
+        FencingToken.NextAt(0, highestToken, now) / FirstNumberGranularity * FirstNumberGranularity;
 
     /// <summary>
     /// Tries to start the term after <paramref name="last"/>. Returns null if another candidate won the race.
     /// </summary>
-    public async ValueTask<Grant?> TryTakeAsync(LastTerm last, Candidacy candidacy)
+    public async ValueTask<Grant?> TryAcquireAsync(LastTerm last, Candidacy candidacy)
     {
         var anchor = clock.GetTimestamp();
         var number = last.Number == 0 ? FirstNumber(candidacy.HighestToken, clock.GetUtcNow()) : last.Number + 1;
@@ -117,8 +117,8 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
             return null;
         }
 
-        await RemoveBelowAsync(number - Kept);
-        return new Grant(new Term(candidacy.Election, candidacy.Id, record.Token), anchor) { GivenBack = last.Record is { Released: true } ? true : null };
+        await RemoveBelowAsync(number - RetainedTerms);
+        return new Grant(new Term(candidacy.Election, candidacy.Id, record.Token), anchor) { PreviousTermReleased = last.Record is { Released: true } ? true : null };
     }
 
     /// <summary>Rewrites the file of a term if it is still the latest.</summary>
@@ -211,7 +211,7 @@ internal sealed class TermFiles(ISeatFolder folder, TimeProvider clock)
 
     private async ValueTask<long> HighestAsync() => (await NumbersAsync()).DefaultIfEmpty().Max();
 
-    private async ValueTask<IEnumerable<long>> NumbersAsync() => (await folder.NamesAsync(Extension))
+    private async ValueTask<IEnumerable<long>> NumbersAsync() => (await folder.ListAsync(Extension))
         .Select(n => long.TryParse(Path.GetFileNameWithoutExtension(n), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0)
         .Where(n => n > 0);
 

@@ -28,15 +28,15 @@ internal sealed record TermRecord(
 {
     public Leader Leader => new(Node, Incarnation, Address, Token, Since);
 
-    public bool IsOf(CandidateId id) => Node == id.NodeId && Incarnation == id.Incarnation;
+    public bool Matches(CandidateId id) => Node == id.NodeId && Incarnation == id.Incarnation;
 
-    public bool IsHeldUnder(Term term) => !Released && Token == term.Token && IsOf(term.Candidate);
+    public bool IsHeldUnder(Term term) => !Released && Token == term.Token && Matches(term.Candidate);
 
     /// <summary>
     /// Returns null if the file's creator died or was suspended before writing it. Such a file grants no lease, and
     /// each observer waits its own lease duration before replacing it.
     /// </summary>
-    public static TermRecord? Parse(string text) => ForeignJson.Parse(text, FileJson.Default.TermRecord) is { Lease.Ticks: > 0 } record ? record : null;
+    public static TermRecord? Parse(string text) => UntrustedJson.Parse(text, FileJson.Default.TermRecord) is { Lease.Ticks: > 0 } record ? record : null;
 
     public string ToText() => JsonSerializer.Serialize(this, FileJson.Default.TermRecord);
 }

@@ -39,7 +39,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
-        return Of(candidacy.Election).Seat.AcquireAsync(candidacy, cancellationToken);
+        return GetElection(candidacy.Election).Lease.AcquireAsync(candidacy, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -47,7 +47,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     {
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(term.Election).Seat.Renew(term, leaseDuration));
+        return ValueTask.FromResult(GetElection(term.Election).Lease.Renew(term, leaseDuration));
     }
 
     /// <inheritdoc/>
@@ -55,34 +55,34 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     {
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        Of(term.Election).Seat.Release(term);
+        GetElection(term.Election).Lease.Release(term);
         return ValueTask.CompletedTask;
     }
 
     /// <inheritdoc/>
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
-        Of(election).Observers.ObserveAsync(election, cancellationToken);
+        GetElection(election).Observers.ObserveAsync(election, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(self);
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(self.Election).Members.Heartbeat(self));
+        return ValueTask.FromResult(GetElection(self.Election).Members.Heartbeat(self));
     }
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(election).Members.List());
+        return ValueTask.FromResult(GetElection(election).Members.List());
     }
 
     /// <inheritdoc/>
     public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        Of(election).Members.Leave(id);
+        GetElection(election).Members.Leave(id);
         return ValueTask.CompletedTask;
     }
 
@@ -90,7 +90,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(election).Members.RemoveStale(nodeTimeout));
+        return ValueTask.FromResult(GetElection(election).Members.RemoveStale(nodeTimeout));
     }
 
     /// <inheritdoc/>
@@ -98,7 +98,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         string election, string prefix, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(election).Ledger.Read(d => d.Read(prefix)));
+        return ValueTask.FromResult(GetElection(election).Ledger.Read(d => d.Read(prefix)));
     }
 
     /// <inheritdoc/>
@@ -106,7 +106,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     {
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        Of(term.Election).Ledger.Write(term, d => d.Values[key] = value);
+        GetElection(term.Election).Ledger.Write(term, d => d.Values[key] = value);
         return ValueTask.CompletedTask;
     }
 
@@ -116,7 +116,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        Of(term.Election).Ledger.Write(term, d => d.Append(log, entry, keep));
+        GetElection(term.Election).Ledger.Write(term, d => d.Append(log, entry, keep));
         return ValueTask.CompletedTask;
     }
 
@@ -125,7 +125,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         string election, string log, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(Of(election).Ledger.Read(d => d.ReadLog(log)));
+        return ValueTask.FromResult(GetElection(election).Ledger.Read(d => d.ReadLog(log)));
     }
 
     /// <inheritdoc/>
@@ -135,7 +135,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         foreach (var election in _elections.Values)
         {
             election.Observers.Close(new ObjectDisposedException(nameof(InProcessStore)));
-            election.Seat.Dispose();
+            election.Lease.Dispose();
         }
 
         return ValueTask.CompletedTask;
@@ -149,19 +149,19 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     }
 
     /// <summary>Returns the number of candidates in the queue.</summary>
-    internal int Waiting(string election) => Of(election).Seat.Waiting;
+    internal int CountWaiters(string election) => GetElection(election).Lease.WaiterCount;
 
-    private Election Of(string name)
+    private Election GetElection(string name)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        return _elections.GetOrAdd(name, static (_, with) => new Election(with.clock, new Seat(with.clock), with.dropped), (clock, dropped));
+        return _elections.GetOrAdd(name, static (_, state) => new Election(state.clock, new InProcessLease(state.clock), state.dropped), (clock, dropped));
     }
 
-    private sealed class Election(TimeProvider clock, Seat seat, Action<string>? dropped)
+    private sealed class Election(TimeProvider clock, InProcessLease lease, Action<string>? dropped)
     {
-        public Seat Seat { get; } = seat;
+        public InProcessLease Lease { get; } = lease;
 
-        public Observations Observers { get; } = new(dropped, seat.Watch);
+        public Observations Observers { get; } = new(dropped, lease.Watch);
 
         public MemberList Members { get; private set; } = new(clock);
 
@@ -171,7 +171,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         {
             Members = new MemberList(clock);
             Ledger = new TermLedger();
-            Seat.Wipe();
+            Lease.Wipe();
         }
     }
 }

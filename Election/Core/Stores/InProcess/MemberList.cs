@@ -6,7 +6,7 @@ namespace AspireElection.Stores.InProcess;
 internal sealed class MemberList(TimeProvider clock)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<CandidateId, (Member Member, long HeardAt)> _members = [];
+    private readonly Dictionary<CandidateId, (Member Member, long LastHeartbeatAt)> _members = [];
 
     public IReadOnlyList<Member> Heartbeat(Member self)
     {
@@ -39,7 +39,7 @@ internal sealed class MemberList(TimeProvider clock)
         lock (_gate)
         {
             var oldest = clock.GetTimestamp() - nodeTimeout.ToTicksOf(clock);
-            var stale = _members.Where(m => m.Value.HeardAt < oldest).Select(m => m.Key).ToList();
+            var stale = _members.Where(m => m.Value.LastHeartbeatAt < oldest).Select(m => m.Key).ToList();
             foreach (var id in stale)
                 _members.Remove(id);
             return stale.Count;

@@ -9,7 +9,7 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed partial class SqlSplitter
 {
-    private const int KeywordsKept = 200;
+    private const int MaxKeywordsLength = 200;
 
     private readonly string _sql;
     private readonly List<SqlStatement> _statements = [];
@@ -103,7 +103,7 @@ internal sealed partial class SqlSplitter
             _blocks++;
         else if (_blocks > 0 && word == "END" && _previousWord != "AS")
             _blocks--;
-        if (_keywords.Length < KeywordsKept)
+        if (_keywords.Length < MaxKeywordsLength)
             _keywords.Append(word).Append(' ');
         _previousWord = word;
     }

@@ -5,7 +5,7 @@ namespace AspireElection.ServiceDefaults.Stores;
 public sealed class RedisUrlTests
 {
     [Fact]
-    public void A_configuration_string_whose_password_looks_like_a_URL_is_not_a_URL() => Assert.False(RedisUrl.Is("h:6379,password=a://b"));
+    public void A_configuration_string_whose_password_looks_like_a_URL_is_not_a_URL() => Assert.False(RedisUrl.IsUrl("h:6379,password=a://b"));
 
     [Theory]
     [InlineData("redis://h", "h:6379")]
@@ -18,7 +18,7 @@ public sealed class RedisUrlTests
     [InlineData("redis://", null)]
     public void A_Redis_URL_is_converted_if_valid_and_rejected_otherwise(string text, string? settings)
     {
-        Assert.True(RedisUrl.Is(text));
+        Assert.True(RedisUrl.IsUrl(text));
         Assert.Equal(settings, RedisUrl.Parse(text));
         if (settings is not null)
             Assert.Single(ConfigurationOptions.Parse(settings).EndPoints);

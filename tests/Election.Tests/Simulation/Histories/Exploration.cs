@@ -6,28 +6,28 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// <summary>Runs many histories, one per seed, on the requested number of threads.</summary>
 internal static class Exploration
 {
-    private const int MostFailures = 8;
+    private const int MaxFailures = 8;
 
     /// <summary>
     /// The rotation of stores. File histories are the slowest, because each file operation is a request, so they occur
     /// less often.
     /// </summary>
-    private static readonly StoreKind[] s_kinds = [StoreKind.Lease, StoreKind.Session, StoreKind.Lease, StoreKind.Session, StoreKind.Folder, StoreKind.Queue];
+    private static readonly StoreKind[] s_kinds = [StoreKind.LeaseDuration, StoreKind.Session, StoreKind.LeaseDuration, StoreKind.Session, StoreKind.Folder, StoreKind.Queue];
 
     /// <summary>Returns the store that a seed uses by default.</summary>
     public static StoreKind KindOf(ulong seed) => s_kinds[seed % (ulong)s_kinds.Length];
 
     /// <summary>Runs one history. Returns null if no invariant was violated.</summary>
-    public static Failure? Run(ulong seed, StoreKind kind, WorldMistake mistake = WorldMistake.None) =>
-        new History(PlanDrawing.Draw(seed, kind, mistake)).Run();
+    public static Failure? Run(ulong seed, StoreKind kind, WorldMutant mutant = WorldMutant.None) =>
+        new History(PlanGenerator.Generate(seed, kind, mutant)).Run();
 
     /// <summary>
     /// Runs consecutive seeds until the count, the time limit or the maximum number of failures is reached.
     /// </summary>
-    public static Figures Explore(
-        ulong firstSeed, int count, TimeSpan limit, int threads, StoreKind? only = null, WorldMistake mistake = WorldMistake.None, int enough = MostFailures)
+    public static ExplorationResult Explore(
+        ulong firstSeed, int count, TimeSpan limit, int threads, StoreKind? storeKind = null, WorldMutant mutant = WorldMutant.None, int maxFailures = MaxFailures)
     {
-        var figures = new Figures();
+        var result = new ExplorationResult();
         var watch = Stopwatch.StartNew();
         var next = -1;
         var running = Enumerable.Range(0, threads).Select(_ =>
@@ -38,23 +38,23 @@ internal static class Exploration
         }).ToArray();
         foreach (var thread in running)
             thread.Join();
-        figures.Elapsed = watch.Elapsed;
-        return figures;
+        result.Elapsed = watch.Elapsed;
+        return result;
 
         void Work()
         {
-            while (watch.Elapsed < limit && figures.Failures.Count < enough && Interlocked.Increment(ref next) is var index && index < count)
+            while (watch.Elapsed < limit && result.Failures.Count < maxFailures && Interlocked.Increment(ref next) is var index && index < count)
             {
                 var seed = firstSeed + (ulong)index;
-                var history = new History(PlanDrawing.Draw(seed, only ?? KindOf(seed), mistake));
-                figures.Add(history, history.Run());
+                var history = new History(PlanGenerator.Generate(seed, storeKind ?? KindOf(seed), mutant));
+                result.Add(history, history.Run());
             }
         }
     }
 }
 
 /// <summary>The statistics and failures of an exploration. Several threads may add to it before it is read.</summary>
-internal sealed class Figures
+internal sealed class ExplorationResult
 {
     private readonly Lock _gate = new();
     private readonly SortedDictionary<FaultKind, int> _faults = [];
@@ -83,7 +83,7 @@ internal sealed class Figures
         lock (_gate)
         {
             Histories++;
-            Leaderships += history.Reigns.Count;
+            Leaderships += history.Periods.Count;
             Steps += history.Steps;
             _stores[history.Plan.Kind] = _stores.GetValueOrDefault(history.Plan.Kind) + 1;
             foreach (var fault in history.Plan.Faults)

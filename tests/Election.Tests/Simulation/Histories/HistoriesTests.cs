@@ -10,24 +10,24 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </remarks>
 public sealed class HistoriesTests(ITestOutputHelper output)
 {
-    private const int Usual = 300;
+    private const int DefaultCount = 300;
 
     /// <remarks>
     /// In <c>./test all</c>, <c>HISTORIES</c> applies only to <see cref="LongHistoriesTests"/>, which runs with no
     /// other tests.
     /// </remarks>
     [Fact]
-    public void Random_histories_satisfy_every_invariant() => Explore(output, TimingBounds.Enforced ? Usual : FromEnvironment("HISTORIES", Usual));
+    public void Random_histories_satisfy_every_invariant() => Explore(output, TimingBounds.Enforced ? DefaultCount : FromEnvironment("HISTORIES", DefaultCount));
 
     [Theory]
-    [InlineData(39090, StoreKind.Lease)]
+    [InlineData(39090, StoreKind.LeaseDuration)]
     [InlineData(63634, StoreKind.Folder)]
     [InlineData(3160, StoreKind.Folder)]
-    [InlineData(14300, StoreKind.Lease)]
+    [InlineData(14300, StoreKind.LeaseDuration)]
     [InlineData(233, StoreKind.Session)]
     [InlineData(447, StoreKind.Session)]
     [InlineData(863, StoreKind.Session)]
-    [InlineData(642630, StoreKind.Lease)]
+    [InlineData(642630, StoreKind.LeaseDuration)]
     [InlineData(963940, StoreKind.Folder)]
     [InlineData(1005569, StoreKind.Folder)]
     [InlineData(401075, StoreKind.Folder)]
@@ -55,7 +55,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     {
         for (ulong seed = 1; seed <= (TimingBounds.Enforced ? 3000UL : 40UL); seed++)
         {
-            var plan = PlanDrawing.Draw(seed, StoreKind.Session, WorldMistake.None) with { WaitsForExpiry = true };
+            var plan = PlanGenerator.Generate(seed, StoreKind.Session, WorldMutant.None) with { WaitsForExpiry = true };
             if (new History(plan).Run() is { } failure)
                 Assert.Fail(failure.Text());
         }
@@ -64,17 +64,17 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [Fact]
     public void A_seed_replays_the_same_history_on_any_thread()
     {
-        var here = Hashes();
-        ulong[]? there = null;
-        var thread = new Thread(() => there = Hashes());
+        var onThisThread = Hashes();
+        ulong[]? onOtherThread = null;
+        var thread = new Thread(() => onOtherThread = Hashes());
         thread.Start();
         thread.Join();
-        Assert.Equal(here, there);
+        Assert.Equal(onThisThread, onOtherThread);
 
         static ulong[] Hashes() => [.. Enumerable.Range(1, 60).Select(i =>
         {
             var seed = (ulong)i;
-            var history = new History(PlanDrawing.Draw(seed, Exploration.KindOf(seed), WorldMistake.None));
+            var history = new History(PlanGenerator.Generate(seed, Exploration.KindOf(seed), WorldMutant.None));
             Assert.Null(history.Run());
             return history.Log.Hash;
         })];
@@ -83,13 +83,13 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     internal static void Explore(ITestOutputHelper output, ulong count)
     {
         // The default run leaves one core to the concurrent tests, which hold real leases.
-        var threads = count > Usual ? 2 : 1;
-        var only = Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store ? Enum.Parse<StoreKind>(store) : (StoreKind?)null;
-        var figures = Exploration.Explore(FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads, only);
-        output.WriteLine(figures.ToString());
-        if (figures.Failures is not [var failure, ..])
+        var threads = count > DefaultCount ? 2 : 1;
+        var storeKind = Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store ? Enum.Parse<StoreKind>(store) : (StoreKind?)null;
+        var result = Exploration.Explore(FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads, storeKind);
+        output.WriteLine(result.ToString());
+        if (result.Failures is not [var failure, ..])
         {
-            Assert.Equal((int)count, figures.Histories);
+            Assert.Equal((int)count, result.Histories);
             return;
         }
 
@@ -98,11 +98,11 @@ public sealed class HistoriesTests(ITestOutputHelper output)
             $"""
             seed {seed} violates {failure.Checker}; to replay it:
             HISTORIES=1 FIRST_SEED={seed} ONLY_STORE={failure.Plan.Kind} dotnet test tests/Election.Tests --filter Random_histories
-            {string.Join(Environment.NewLine, figures.Failures.Skip(1).Select(f => $"also seed {f.Plan.Seed} ({f.Plan.Kind}): {f.Checker}: {f.Message}"))}
-            {Shrinking.Shrink(failure).Text()}
+            {string.Join(Environment.NewLine, result.Failures.Skip(1).Select(f => $"also seed {f.Plan.Seed} ({f.Plan.Kind}): {f.Checker}: {f.Message}"))}
+            {Shrinker.Shrink(failure).Text()}
             """);
     }
 
-    internal static ulong FromEnvironment(string name, ulong usual) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : usual;
+    internal static ulong FromEnvironment(string name, ulong defaultValue) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : defaultValue;
 }

@@ -8,55 +8,55 @@ internal sealed class History
 {
     public const string Election = "sim";
 
-    private const int MostSides = 3;
+    private const int MaxSideElections = 3;
 
-    private const int MostStepsInOneInstant = 20_000;
-    private const int MostSteps = 3_000_000;
+    private const int MaxStepsPerInstant = 20_000;
+    private const int MaxSteps = 3_000_000;
 
-    private static readonly string[] s_elections = [Election, .. Enumerable.Range(1, MostSides).Select(i => $"side-{i}")];
+    private static readonly string[] s_elections = [Election, .. Enumerable.Range(1, MaxSideElections).Select(i => $"side-{i}")];
 
     private readonly Plan _plan;
-    private readonly Dice _order;
+    private readonly SeededRandom _order;
     private readonly Checker[] _checkers;
-    private bool _over;
-    private int _disturbances;
-    private long _calmSince;
-    private int _storeDisturbances;
-    private long _storeCalmSince;
+    private bool _hasEnded;
+    private int _activeFailures;
+    private long _faultFreeSince;
+    private int _activeStoreFailures;
+    private long _storeFaultFreeSince;
 
     public History(Plan plan)
     {
         _plan = plan;
         Log = new HistoryLog(Time);
-        Thread = Environment.CurrentManagedThreadId;
-        var dice = new Dice(plan.Seed);
-        _order = dice.For(1);
+        ThreadId = Environment.CurrentManagedThreadId;
+        var random = new SeededRandom(plan.Seed);
+        _order = random.Fork(1);
         Server = plan.Kind switch
         {
-            StoreKind.Lease => new SimulatedRedis(this, plan.ServerRate),
+            StoreKind.LeaseDuration => new SimulatedRedis(this, plan.ServerRate),
             StoreKind.Session => new SessionServer(this, plan.ServerRate),
             StoreKind.Folder => new FolderServer(this, plan.ServerRate),
             StoreKind.Queue => new SimulatedEtcd(this, plan.ServerRate),
             _ => throw new ArgumentOutOfRangeException(nameof(plan), plan.Kind, null),
         };
         Register = new FencedRegister(this);
-        Nodes = [.. plan.Nodes.Select((node, index) => new Node(this, plan, node, index, dice.For((ulong)index + 10)))];
+        Nodes = [.. plan.Nodes.Select((node, index) => new Node(this, plan, node, index, random.Fork((ulong)index + 10)))];
         _checkers = Checker.All(this);
-        if (plan.Sides == 0)
+        if (plan.SideElectionCount == 0)
             return;
-        _checkers = [.. _checkers, Sides = new SideElections(this)];
+        _checkers = [.. _checkers, SideChecker = new SideElectionChecker(this)];
     }
 
     public TrueTime Time { get; } = new();
 
-    /// <summary>The subset of <see cref="Breaks"/> in which the store lost its data.</summary>
-    public List<(long At, bool Told)> DataLosses { get; } = [];
+    /// <summary>The subset of <see cref="StateLosses"/> in which the store lost its data.</summary>
+    public List<(long At, bool Notified)> DataLosses { get; } = [];
 
-    public int Thread { get; }
+    public int ThreadId { get; }
 
     public Plan Plan => _plan;
 
-    public WorldMistake Mistake => _plan.Mistake;
+    public WorldMutant Mutant => _plan.Mutant;
 
     public HistoryLog Log { get; }
 
@@ -67,45 +67,45 @@ internal sealed class History
     /// <summary>
     /// The main election, to which all invariants apply, followed by the side elections that share its sessions.
     /// </summary>
-    public IEnumerable<string> Elections => s_elections.Take(1 + _plan.Sides);
+    public IEnumerable<string> Elections => s_elections.Take(1 + _plan.SideElectionCount);
 
-    public SideElections? Sides { get; }
+    public SideElectionChecker? SideChecker { get; }
 
     public IReadOnlyList<Node> Nodes { get; }
 
     /// <summary>All leaderships so far, in the order in which they started.</summary>
-    public List<Reign> Reigns { get; } = [];
+    public List<LeadershipPeriod> Periods { get; } = [];
 
     /// <summary>The time at which the store granted each token.</summary>
     public Dictionary<long, long> GrantedAt { get; } = [];
 
     /// <summary>For each granted token, the terms that its candidate knew to be live.</summary>
-    public Dictionary<long, IReadOnlyList<long>> KnewOf { get; } = [];
+    public Dictionary<long, IReadOnlyList<long>> KnownLiveTerms { get; } = [];
 
     /// <summary>
     /// When the store lost acknowledged state (data or locks), and whether connected clients could notice it.
     /// </summary>
-    public List<(long At, bool Told)> Breaks { get; } = [];
+    public List<(long At, bool Notified)> StateLosses { get; } = [];
 
     /// <summary>
     /// The term that each follower saw when the store lost its data, and when it expected that term to expire, in true
     /// time.
     /// </summary>
-    public List<(Host Host, long At, long Term, long Until)> Told { get; } = [];
+    public List<(Host Host, long At, long Term, long Until)> TermsSeenAtDataLoss { get; } = [];
 
     /// <summary>Whether a node's request for etcd's time has failed.</summary>
-    public bool LostTheTime { get; set; }
+    public bool TimeRequestFailed { get; set; }
 
     /// <summary>The faults that are currently active.</summary>
-    public List<Fault> ActingFaults { get; } = [];
+    public List<Fault> ActiveFaults { get; } = [];
 
     /// <summary>The time since which the store's server has been free of faults, or null while one is active.</summary>
-    public long? StoreCalmSince => _storeDisturbances > 0 ? null : _storeCalmSince;
+    public long? StoreFaultFreeSince => _activeStoreFailures > 0 ? null : _storeFaultFreeSince;
 
     /// <summary>
     /// The time since which no fault has been active, or null while one is. Operator actions do not count.
     /// </summary>
-    public long? CalmSince => _disturbances > 0 ? null : _calmSince;
+    public long? FaultFreeSince => _activeFailures > 0 ? null : _faultFreeSince;
 
     public int Steps { get; private set; }
 
@@ -117,7 +117,7 @@ internal sealed class History
         try
         {
             Schedule();
-            Turn();
+            RunEventLoop();
             foreach (var checker in _checkers)
             {
                 if (Failure is null)
@@ -127,7 +127,7 @@ internal sealed class History
         finally
         {
             foreach (var node in Nodes)
-                node.Forget();
+                node.UnregisterTelemetry();
             SynchronizationContext.SetSynchronizationContext(before);
         }
 
@@ -141,60 +141,60 @@ internal sealed class History
             return;
         Log.Note($"{checker}: {message}");
         Failure = new Failure(checker, message, _plan, Log.Lines(), Log.Hash);
-        _over = true;
+        _hasEnded = true;
     }
 
     /// <summary>Ends the history after the current step.</summary>
-    public void End() => _over = true;
+    public void End() => _hasEnded = true;
 
-    public void Escaped(string where) => Fail("OneThread", $"code ran outside the simulation thread: {where}");
+    public void FailOnThreadEscape(string stackTrace) => Fail("OneThread", $"code ran outside the simulation thread: {stackTrace}");
 
     /// <summary>Records that the store lost acknowledged state, which permits two leaders for a limited time.</summary>
-    /// <param name="how">A description of the cause.</param>
-    /// <param name="told">Whether connected clients notice the loss.</param>
+    /// <param name="cause">A description of the cause.</param>
+    /// <param name="notified">Whether connected clients notice the loss.</param>
     /// <param name="losesTerm">
     /// Whether the store lost the last term. A candidate that knows that term is live must still not acquire the lease.
     /// </param>
-    public void StoreBrokeItsWord(string how, bool told = true, bool losesTerm = false)
+    public void RecordStateLoss(string cause, bool notified = true, bool losesTerm = false)
     {
-        Log.Note($"the store lost acknowledged state: {how}");
-        Breaks.Add((Time.Now, told));
+        Log.Note($"the store lost acknowledged state: {cause}");
+        StateLosses.Add((Time.Now, notified));
         if (!losesTerm)
             return;
-        DataLosses.Add((Time.Now, told));
+        DataLosses.Add((Time.Now, notified));
         foreach (var node in Nodes)
         {
             if (node is { Candidate: { } candidate, Host: { } host } && candidate.Snapshot() is { IsLeader: false, Leader: { } leader } seen)
-                Told.Add((host, Time.Now, leader.Term, Time.Now + host.Clock.InTrueTime(seen.LeaseRemaining.Ticks)));
+                TermsSeenAtDataLoss.Add((host, Time.Now, leader.Term, Time.Now + host.Clock.InTrueTime(seen.LeaseRemaining.Ticks)));
         }
     }
 
     /// <summary>Reports that the store granted the lease.</summary>
-    /// <param name="who">The ID of the candidate.</param>
+    /// <param name="candidateId">The ID of the candidate.</param>
     /// <param name="token">The token of the new term.</param>
     /// <param name="known">The terms that the candidate considered live when it sent its request.</param>
-    public void Granted(string who, long token, IReadOnlyList<long> known)
+    public void OnGranted(string candidateId, long token, IReadOnlyList<long> known)
     {
-        Log.Note($"granted {token} to {who}");
+        Log.Note($"granted {token} to {candidateId}");
         GrantedAt[token] = Time.Now;
-        KnewOf[token] = known;
+        KnownLiveTerms[token] = known;
         foreach (var checker in _checkers)
-            checker.Granted(who, token);
+            checker.OnGranted(candidateId, token);
     }
 
-    public void Released(long token)
+    public void OnReleased(long token)
     {
         Log.Note($"released {token}");
         foreach (var checker in _checkers)
-            checker.Released(token);
+            checker.OnReleased(token);
     }
 
     /// <summary>Returns the first liveness condition that a checker is still waiting for, or null.</summary>
-    public string? Outstanding()
+    public string? PendingCondition()
     {
         foreach (var checker in _checkers)
         {
-            if (checker.Outstanding() is { } what)
+            if (checker.PendingCondition() is { } what)
                 return what;
         }
 
@@ -202,47 +202,47 @@ internal sealed class History
     }
 
     /// <summary>Reports that a node sent a request.</summary>
-    public void Sent(int node, string what)
+    public void OnRequestSent(int node, string what)
     {
-        Log.Sent(node, what);
+        Log.OnRequestSent(node, what);
         foreach (var checker in _checkers)
-            checker.Sent(node, what);
+            checker.OnRequestSent(node, what);
     }
 
     /// <summary>Reports that the store executed a request.</summary>
-    public void Served(int node, string what)
+    public void OnRequestServed(int node, string what)
     {
-        Log.Served(node, what);
+        Log.OnRequestServed(node, what);
         foreach (var checker in _checkers)
-            checker.Served(node, what);
+            checker.OnRequestServed(node, what);
     }
 
     /// <summary>Reports that a run of leader work started.</summary>
-    public void Started(WorkRun run)
+    public void OnWorkStarted(WorkRun run)
     {
-        Log.Note($"node {run.Node.Index} runs {run.What} in term {run.Leadership.Token}");
+        Log.Note($"node {run.Node.Index} runs {run.Name} in term {run.Leadership.Token}");
         foreach (var checker in _checkers)
-            checker.Started(run);
+            checker.OnWorkStarted(run);
     }
 
     /// <summary>Reports that the store accepted a write to the ledger.</summary>
-    public void Recorded(Term term, string key, string value)
+    public void OnLedgerWrite(Term term, string key, string value)
     {
         foreach (var checker in _checkers)
-            checker.Recorded(term, key, value);
+            checker.OnLedgerWrite(term, key, value);
     }
 
     /// <summary>Reports that the store lost its ledger.</summary>
-    public void Forgot()
+    public void OnLedgerLost()
     {
         foreach (var checker in _checkers)
-            checker.Forgot();
+            checker.OnLedgerLost();
     }
 
     /// <summary>Whether the store lost acknowledged state after it granted the older of two terms.</summary>
-    public bool Excuses(Leadership one, Leadership other) => Math.Min(GrantOf(one), GrantOf(other)) is var first && Breaks.Exists(b => b.At >= first);
+    public bool IsOverlapAllowed(Leadership one, Leadership other) => Math.Min(GrantTimeOf(one), GrantTimeOf(other)) is var first && StateLosses.Exists(b => b.At >= first);
 
-    private long GrantOf(Leadership held) => Reigns.Find(r => r.Leadership == held)?.GrantedAt ?? Time.Now;
+    private long GrantTimeOf(Leadership held) => Periods.Find(r => r.Leadership == held)?.GrantedAt ?? Time.Now;
 
     public void BreakAllConnections()
     {
@@ -250,19 +250,19 @@ internal sealed class History
             node.Connection?.Break();
     }
 
-    public void Began(Reign reign)
+    public void OnLeadershipStarted(LeadershipPeriod period)
     {
-        Reigns.Add(reign);
-        Log.Note($"node {reign.Node.Index} leads in term {reign.Token}");
+        Periods.Add(period);
+        Log.Note($"node {period.Node.Index} leads in term {period.Token}");
         foreach (var checker in _checkers)
-            checker.Began(reign);
+            checker.OnLeadershipStarted(period);
     }
 
-    public void Ended(Reign reign)
+    public void OnLeadershipEnded(LeadershipPeriod period)
     {
-        Log.Note($"node {reign.Node.Index} ended term {reign.Token}: {reign.Leadership.EndedBecause}");
+        Log.Note($"node {period.Node.Index} ended term {period.Token}: {period.Leadership.EndedBecause}");
         foreach (var checker in _checkers)
-            checker.Ended(reign);
+            checker.OnLeadershipEnded(period);
     }
 
     private void Schedule()
@@ -275,43 +275,43 @@ internal sealed class History
 
         foreach (var fault in _plan.Faults)
         {
-            var acting = fault.Fresh();
-            Time.At(fault.At, () => Begin(acting));
+            var copy = fault.Copy();
+            Time.At(fault.At, () => Inject(copy));
         }
 
-        Time.At(_plan.SettledBy, End);
+        Time.At(_plan.ConvergenceDeadline, End);
     }
 
-    private void Begin(Fault fault)
+    private void Inject(Fault fault)
     {
         Log.Note(fault.ToString());
-        ActingFaults.Add(fault);
-        if (!fault.IsOrderly)
-            _disturbances++;
-        if (fault.IsOfStore)
-            _storeDisturbances++;
-        fault.Begin();
-        FaultActions.Begin(this, fault);
+        ActiveFaults.Add(fault);
+        if (!fault.IsBenign)
+            _activeFailures++;
+        if (fault.AffectsStore)
+            _activeStoreFailures++;
+        fault.Start();
+        FaultActions.Start(this, fault);
         Time.At(fault.EndsAt, () =>
         {
             FaultActions.End(this, fault);
             fault.End();
-            ActingFaults.Remove(fault);
-            if (!fault.IsOrderly && --_disturbances == 0)
-                _calmSince = Time.Now;
-            if (fault.IsOfStore && --_storeDisturbances == 0)
-                _storeCalmSince = Time.Now;
+            ActiveFaults.Remove(fault);
+            if (!fault.IsBenign && --_activeFailures == 0)
+                _faultFreeSince = Time.Now;
+            if (fault.AffectsStore && --_activeStoreFailures == 0)
+                _storeFaultFreeSince = Time.Now;
         });
     }
 
-    private void Turn()
+    private void RunEventLoop()
     {
-        var inThisInstant = 0;
-        while (!_over)
+        var stepsInInstant = 0;
+        while (!_hasEnded)
         {
-            if (++Steps > MostSteps || ++inThisInstant > MostStepsInOneInstant)
+            if (++Steps > MaxSteps || ++stepsInInstant > MaxStepsPerInstant)
             {
-                Fail("TimeAdvances", $"{Steps} steps, {inThisInstant} of them at {Time.Now}: some code is in a busy loop");
+                Fail("TimeAdvances", $"{Steps} steps, {stepsInInstant} of them at {Time.Now}: some code is in a busy loop");
                 return;
             }
 
@@ -319,7 +319,7 @@ internal sealed class History
             {
                 if (PickReady() is { } host)
                 {
-                    Log.Ran(host.Node);
+                    Log.OnStep(host.Node);
                     host.RunNext();
                 }
                 else
@@ -328,8 +328,8 @@ internal sealed class History
                     if (Time.Next() is not { } next)
                         return;
                     if (Time.Now != before)
-                        inThisInstant = 0;
-                    next.Happen();
+                        stepsInInstant = 0;
+                    next.Fire();
                 }
             }
             catch (Exception exception)
@@ -338,16 +338,16 @@ internal sealed class History
                 return;
             }
 
-            Look();
+            Check();
         }
     }
 
-    private void Look()
+    private void Check()
     {
         foreach (var node in Nodes)
-            node.Look();
+            node.Observe();
         foreach (var checker in _checkers)
-            checker.Look();
+            checker.Check();
     }
 
     private Host? PickReady()
@@ -356,7 +356,7 @@ internal sealed class History
         var seen = 0;
         foreach (var node in Nodes)
         {
-            if (node.Host is { HasReady: true } host && (++seen == 1 || _order.Next(seen) == 0))
+            if (node.Host is { HasReadyWork: true } host && (++seen == 1 || _order.Next(seen) == 0))
                 picked = host;
         }
 

@@ -6,14 +6,14 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// The simulated workload of a leader: it writes continuously to a fenced register, applies a migration once and warms
 /// a cache periodically. It tracks its runs for the checkers.
 /// </summary>
-internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dice)
+internal sealed class LeaderWork(History history, Node node, Plan plan, SeededRandom random)
 {
     public const string Version = "1";
-    public const double LeasesInAPeriod = 2.5;
+    public const double PeriodInLeaseDurations = 2.5;
     public const string Writer = "writer";
     public const string Effect = "migration";
-    public const string Once = "migrations";
-    public const string Periodic = "cache-warming";
+    public const string RunOnceJob = "migrations";
+    public const string PeriodicJob = "cache-warming";
 
     private readonly Connection _register = node.RegisterConnection!;
     private readonly Host _host = node.Host!;
@@ -21,33 +21,33 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
     /// <summary>The runs that are in progress.</summary>
     public List<WorkRun> Running { get; } = [];
 
-    public TimeSpan Period => plan.Lease * LeasesInAPeriod;
+    public TimeSpan Period => plan.LeaseDuration * PeriodInLeaseDurations;
 
     public IEnumerable<ILeaderJob> Jobs() =>
     [
-        new Job(Once, JobSchedule.Once(Version), MigrateAsync),
-        new Job(Periodic, JobSchedule.Every(Period), WarmAsync),
+        new Job(RunOnceJob, JobSchedule.Once(Version), MigrateAsync),
+        new Job(PeriodicJob, JobSchedule.Every(Period), WarmAsync),
     ];
 
     public async Task WriteAsync(Leadership held)
     {
-        var run = Begin(Writer, held);
+        var run = StartRun(Writer, held);
         try
         {
-            var until = node.Plan.Work == WorkStyle.IgnoresItsToken ? held.Lost : held.Resigning;
+            var until = node.Plan.Work == WorkStyle.IgnoresCancellation ? held.Lost : held.Resigning;
             while (!until.IsCancellationRequested)
             {
                 _ = SendAsync(held, "value");
-                await PauseAsync(plan.Lease / 5, until);
+                await PauseAsync(plan.LeaseDuration / 5, until);
             }
 
             switch (node.Plan.Work)
             {
                 case WorkStyle.DrainsSlowly:
-                    await PauseAsync(plan.DrainLimit * dice.Between(0.2, 1.5), held.Lost);
+                    await PauseAsync(plan.DrainLimit * random.Between(0.2, 1.5), held.Lost);
                     break;
-                case WorkStyle.IgnoresItsToken:
-                    await PauseAsync(plan.Lease * dice.Between(0.1, 2.0), CancellationToken.None);
+                case WorkStyle.IgnoresCancellation:
+                    await PauseAsync(plan.LeaseDuration * random.Between(0.1, 2.0), CancellationToken.None);
                     break;
                 case WorkStyle.Throws:
                     throw new InvalidOperationException("Injected failure: the work throws when it is canceled.");
@@ -61,11 +61,11 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
 
     private async Task<JobOutcome> MigrateAsync(JobContext context, CancellationToken stopping)
     {
-        var run = Begin(Once, context.Leadership);
+        var run = StartRun(RunOnceJob, context.Leadership);
         try
         {
-            await Task.Delay(plan.Lease * dice.Between(0.01, 0.5), _host.Clock, stopping);
-            if (dice.Hits(0.1))
+            await Task.Delay(plan.LeaseDuration * random.Between(0.01, 0.5), _host.Clock, stopping);
+            if (random.NextBool(0.1))
                 throw new InvalidOperationException("Injected failure of a job run.");
             await SendAndWaitAsync(context.Leadership, Effect);
             return JobOutcome.Done;
@@ -78,10 +78,10 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
 
     private async Task<JobOutcome> WarmAsync(JobContext context, CancellationToken stopping)
     {
-        var run = Begin(Periodic, context.Leadership);
+        var run = StartRun(PeriodicJob, context.Leadership);
         try
         {
-            await Task.Delay(plan.Lease * dice.Between(0.01, 0.5), _host.Clock, stopping);
+            await Task.Delay(plan.LeaseDuration * random.Between(0.01, 0.5), _host.Clock, stopping);
             return JobOutcome.Done;
         }
         finally
@@ -90,11 +90,11 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
         }
     }
 
-    private WorkRun Begin(string what, Leadership held)
+    private WorkRun StartRun(string name, Leadership held)
     {
-        var run = new WorkRun(what, node, _host, held, history.Time.Now);
+        var run = new WorkRun(name, node, _host, held, history.Time.Now);
         Running.Add(run);
-        history.Started(run);
+        history.OnWorkStarted(run);
         return run;
     }
 
@@ -110,11 +110,11 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
         }
     }
 
-    private async Task SendAsync(Leadership held, string what)
+    private async Task SendAsync(Leadership held, string name)
     {
         try
         {
-            await SendAndWaitAsync(held, what);
+            await SendAndWaitAsync(held, name);
         }
         catch (Exception exception) when (exception is StaleTermException or StoreUnavailableException or TimeoutException)
         {
@@ -122,10 +122,10 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
         }
     }
 
-    private async Task SendAndWaitAsync(Leadership held, string what)
+    private async Task SendAndWaitAsync(Leadership held, string name)
     {
-        await _register.AskAsync("write to the register", () => history.Register.Write(held.Term, what))
-            .WaitAsync(plan.Lease, _host.Clock);
+        await _register.RequestAsync("write to the register", () => history.Register.Write(held.Term, name))
+            .WaitAsync(plan.LeaseDuration, _host.Clock);
     }
 
     private sealed record Job(string Name, JobSchedule Schedule, Func<JobContext, CancellationToken, Task<JobOutcome>> Run) : ILeaderJob
@@ -135,4 +135,4 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, Dice dic
 }
 
 /// <summary>A run of leader work that is in progress.</summary>
-internal sealed record WorkRun(string What, Node Node, Host Host, Leadership Leadership, long StartedAt);
+internal sealed record WorkRun(string Name, Node Node, Host Host, Leadership Leadership, long StartedAt);

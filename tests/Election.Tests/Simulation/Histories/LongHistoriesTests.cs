@@ -2,7 +2,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>Runs <see cref="HistoriesTests"/> with many more seeds.</summary>
 [FullTier]
-[Collection(AloneOnTheCores.Name)]
+[Collection(ExclusiveCpuCollection.Name)]
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
     [Fact]

@@ -8,16 +8,16 @@ internal sealed class Node
 {
     private readonly History _history;
     private readonly Plan _plan;
-    private readonly Dice _dice;
+    private readonly SeededRandom _random;
     private readonly List<Candidate> _candidates = [];
-    private int _lives;
+    private int _startCount;
     private int _priority;
 
-    public Node(History history, Plan plan, NodePlan node, int index, Dice dice)
+    public Node(History history, Plan plan, NodePlan node, int index, SeededRandom random)
     {
         _history = history;
         _plan = plan;
-        _dice = dice;
+        _random = random;
         _priority = node.Priority;
         Plan = node;
         Index = index;
@@ -45,7 +45,7 @@ internal sealed class Node
     public IReadOnlyList<SideNode> Sides { get; private set; } = [];
 
     /// <summary>The leadership that the node currently reports, if any.</summary>
-    public Reign? Reign { get; private set; }
+    public LeadershipPeriod? CurrentPeriod { get; private set; }
 
     /// <summary>When the current process started, in true time.</summary>
     public long StartedAt { get; private set; }
@@ -60,7 +60,7 @@ internal sealed class Node
     public bool IsLeaving { get; private set; }
 
     /// <summary>Whether the node has started and has neither crashed nor begun to shut down.</summary>
-    public bool TakesPart => Candidate is not null && !IsLeaving;
+    public bool IsParticipating => Candidate is not null && !IsLeaving;
 
     public int Priority
     {
@@ -78,15 +78,15 @@ internal sealed class Node
     {
         if (Host is not null)
             return;
-        var dice = _dice.For((ulong)++_lives);
-        var host = new Host(_history, Index, Plan, _plan, dice.For(1));
+        var random = _random.Fork((ulong)++_startCount);
+        var host = new Host(_history, Index, Plan, _plan, random.Fork(1));
         host.Clock.WallOffset = TimeSpan.FromTicks(WallOffset);
         Host = host;
         StartedAt = _history.Time.Now;
-        Connection = new Connection(_history, host, _history.Server, new Weather(dice.For(2), _plan.UsualDelay, resends: _plan.Kind != StoreKind.Lease));
-        RegisterConnection = new Connection(_history, host, _history.Register, new Weather(dice.For(3), _plan.UsualDelay, resends: false));
-        FaultActions.Greet(_history, this);
-        host.Post(_ => Begin(host, dice.For(4)), null);
+        Connection = new Connection(_history, host, _history.Server, new NetworkConditions(random.Fork(2), _plan.BaseLatency, retransmits: _plan.Kind != StoreKind.LeaseDuration));
+        RegisterConnection = new Connection(_history, host, _history.Register, new NetworkConditions(random.Fork(3), _plan.BaseLatency, retransmits: false));
+        FaultActions.ApplyActiveFaults(_history, this);
+        host.Post(_ => StartCandidates(host, random.Fork(4)), null);
     }
 
     /// <summary>Shuts the node down gracefully and then ends its process.</summary>
@@ -103,7 +103,7 @@ internal sealed class Node
         if (Host is not { } host)
             return;
         host.Crash();
-        Gone();
+        OnProcessExited();
     }
 
     public void Resign()
@@ -113,7 +113,7 @@ internal sealed class Node
             host.Post(_ => _ = candidate.ResignAsync(), null);
     }
 
-    public void StepWall(long ticks)
+    public void StepWallClock(long ticks)
     {
         WallOffset += ticks;
         if (Host is { } host)
@@ -121,7 +121,7 @@ internal sealed class Node
     }
 
     /// <summary>Returns the node's candidate in a side election, or null if it currently has none.</summary>
-    public SideNode? Side(string election)
+    public SideNode? FindSide(string election)
     {
         foreach (var side in Sides)
         {
@@ -133,15 +133,15 @@ internal sealed class Node
     }
 
     /// <summary>Records any change in the node's leadership. Called after each step.</summary>
-    public void Look()
+    public void Observe()
     {
-        if (Candidate is not { } candidate || !Host!.Runs)
+        if (Candidate is not { } candidate || !Host!.IsRunning)
             return;
         foreach (var side in Sides)
-            side.Look();
+            side.Observe();
         if (!candidate.IsLeader)
         {
-            EndReign();
+            EndPeriod();
             return;
         }
 
@@ -151,58 +151,58 @@ internal sealed class Node
             return;
         }
 
-        if (Reign?.Leadership == held)
+        if (CurrentPeriod?.Leadership == held)
             return;
-        EndReign();
-        Reign = new Reign(this, held, _history.Time.Now) { GrantedAt = _history.GrantedAt.GetValueOrDefault(held.Token, _history.Time.Now) };
-        _history.Began(Reign);
+        EndPeriod();
+        CurrentPeriod = new LeadershipPeriod(this, held, _history.Time.Now) { GrantedAt = _history.GrantedAt.GetValueOrDefault(held.Token, _history.Time.Now) };
+        _history.OnLeadershipStarted(CurrentPeriod);
     }
 
     /// <summary>Removes the node's candidates from static telemetry state when the history ends.</summary>
-    public void Forget()
+    public void UnregisterTelemetry()
     {
         foreach (var candidate in _candidates)
             candidate.Telemetry.Unregister();
     }
 
-    private void Begin(Host host, Dice dice)
+    private void StartCandidates(Host host, SeededRandom random)
     {
-        var options = OptionsOf(_priority);
-        var store = _history.Server.NewClient(Connection!);
-        Work = new LeaderWork(_history, this, _plan, dice);
+        var options = CreateOptions(_priority);
+        var store = _history.Server.CreateClient(Connection!);
+        Work = new LeaderWork(_history, this, _plan, random);
         options.WhileLeading.Add(Work.WriteAsync);
-        var candidate = new Candidate(Election, store, options, null, host.Clock, host.Threads, dice);
+        var candidate = new Candidate(Election, store, options, null, host.Clock, host.Threads, random);
         var jobs = Work.Jobs().Select(job => new JobRun(job, store, candidate.Telemetry, host.Clock, host.Threads, NullLogger.Instance)).ToList();
-        candidate.AddWork(new LeaderJobs(jobs, store, host.Clock, _plan.Lease / 5, NullLogger.Instance).RunAsync);
+        candidate.AddWork(new LeaderJobs(jobs, store, host.Clock, _plan.LeaseDuration / 5, NullLogger.Instance).RunAsync);
         _candidates.Add(candidate);
         Candidate = candidate;
         _ = candidate.StartAsync();
-        Sides = [.. _history.Elections.Skip(1).Select((election, i) => BeginSide(host, store, election, i + 1, dice))];
+        Sides = [.. _history.Elections.Skip(1).Select((election, i) => StartSideCandidate(host, store, election, i + 1, random))];
     }
 
-    private SideNode BeginSide(Host host, IElectionStore store, string election, int place, Dice dice)
+    private SideNode StartSideCandidate(Host host, IElectionStore store, string election, int offset, SeededRandom random)
     {
         // Rotate the priorities so that one node does not lead all elections.
-        var priority = _plan.Nodes[(Index + place) % _plan.Nodes.Count].Priority;
-        var candidate = new Candidate(election, store, OptionsOf(priority), null, host.Clock, host.Threads, dice);
+        var priority = _plan.Nodes[(Index + offset) % _plan.Nodes.Count].Priority;
+        var candidate = new Candidate(election, store, CreateOptions(priority), null, host.Clock, host.Threads, random);
         _candidates.Add(candidate);
         _ = candidate.StartAsync();
         return new SideNode(_history, this, host, election, priority, candidate);
     }
 
-    private ElectionOptions OptionsOf(int priority)
+    private ElectionOptions CreateOptions(int priority)
     {
         var options = new ElectionOptions
         {
             NodeId = $"n{Index}",
             Priority = priority,
-            LeaseDuration = _plan.Lease,
+            LeaseDuration = _plan.LeaseDuration,
             Margin = _plan.Margin,
             DrainLimit = _plan.DrainLimit,
             FailoverOnDisconnect = _plan.WaitsForExpiry ? false : null,
         };
         if (_plan.Margin is { } margin)
-            options.RenewPeriod = (_plan.Lease - margin) / 2;
+            options.RenewPeriod = (_plan.LeaseDuration - margin) / 2;
         return options;
     }
 
@@ -216,15 +216,15 @@ internal sealed class Node
         if (Host != host)
             return;
         host.Crash();
-        Gone();
+        OnProcessExited();
     }
 
     /// <summary>
     /// Cleans up after the process has exited. The servers notice the exit unless the node is partitioned.
     /// </summary>
-    private void Gone()
+    private void OnProcessExited()
     {
-        EndReign();
+        EndPeriod();
         var (connection, registerConnection) = (Connection!, RegisterConnection!);
         Host = null;
         Candidate = null;
@@ -237,12 +237,12 @@ internal sealed class Node
         registerConnection.ProcessEnded();
     }
 
-    private void EndReign()
+    private void EndPeriod()
     {
-        if (Reign is not { } over)
+        if (CurrentPeriod is not { } ended)
             return;
-        Reign = null;
-        over.EndedAt = LedUntil = _history.Time.Now;
-        _history.Ended(over);
+        CurrentPeriod = null;
+        ended.EndedAt = LedUntil = _history.Time.Now;
+        _history.OnLeadershipEnded(ended);
     }
 }

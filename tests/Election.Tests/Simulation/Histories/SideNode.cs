@@ -19,15 +19,15 @@ internal sealed class SideNode(History history, Node node, Host host, string ele
     public void Resign() => host.Post(_ => _ = candidate.ResignAsync(), null);
 
     /// <summary>Records any change in the candidate's leadership. Called after each step.</summary>
-    public void Look()
+    public void Observe()
     {
-        if (!host.Runs)
+        if (!host.IsRunning)
             return;
         var held = candidate.IsLeader ? candidate.Leadership : null;
         if (held == Held)
             return;
         Held = held;
         if (held is not null)
-            history.Sides!.Began(this, held);
+            history.SideChecker!.OnSideLeadershipStarted(this, held);
     }
 }

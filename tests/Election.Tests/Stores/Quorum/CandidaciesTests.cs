@@ -10,19 +10,19 @@ public sealed class CandidaciesTests
     public void Earlier_candidacy_wins_a_tie_unless_it_has_seen_a_later_term_than_the_peer()
     {
         var clock = new SimulatedClock();
-        var lease = TimeSpan.FromSeconds(1);
-        var earlier = new WaitingCandidacy(new Candidacy("e", new CandidateId("n", "2"), lease));
-        var later = new WaitingCandidacy(new Candidacy("e", new CandidateId("n", "1"), lease));
-        var end = clock.After(lease);
+        var leaseDuration = TimeSpan.FromSeconds(1);
+        var earlier = new WaitingCandidacy(new Candidacy("e", new CandidateId("n", "2"), leaseDuration));
+        var later = new WaitingCandidacy(new Candidacy("e", new CandidateId("n", "1"), leaseDuration));
+        var end = clock.After(leaseDuration);
         earlier.Candidacy.Saw(new Sighting(new Leader("old", "1", null, 7, DateTimeOffset.UnixEpoch), end));
         var candidacies = new Candidacies(clock);
         candidacies.Add(earlier);
         candidacies.Add(later);
 
-        Assert.Same(earlier, candidacies.Best(term: 7, out _));
-        Assert.Same(later, candidacies.Best(term: 6, out var lookAt));
-        Assert.Equal(end, lookAt);
-        clock.Skip(lease);
-        Assert.Same(earlier, candidacies.Best(term: 6, out _));
+        Assert.Same(earlier, candidacies.FindBest(term: 7, out _));
+        Assert.Same(later, candidacies.FindBest(term: 6, out var recheckAt));
+        Assert.Equal(end, recheckAt);
+        clock.Skip(leaseDuration);
+        Assert.Same(earlier, candidacies.FindBest(term: 6, out _));
     }
 }

@@ -9,8 +9,8 @@ public sealed class ConnectionErrorTests
     public async Task A_peer_with_another_cluster_key_reports_the_key()
     {
         await using var peers = await PeersInProcess.StartAsync(2);
-        await using var stranger = peers.Strange("another key for tests alone");
-        await UntilReportedAsync(() => stranger.ListAsync("jobs", default).AsTask(), "p2: the cluster keys differ");
+        await using var outsider = peers.CreateOutsider("another key for tests alone");
+        await UntilReportedAsync(() => outsider.ListAsync("jobs", default).AsTask(), "p2: the cluster keys differ");
     }
 
     [Fact]

@@ -13,8 +13,8 @@ public sealed class ConnectionTests
     public void A_different_cluster_key_is_refused_by_both_sides()
     {
         var (claim, message, nonce) = Dial(A, "b", new ClusterKey("the key of another one"));
-        var (judged, refusal) = Handshake.Judge(message, nonce, Key, B);
-        Assert.Equal((null, ConnectionRefusal.Key), (judged, refusal));
+        var (verified, refusal) = Handshake.VerifyClaim(message, nonce, Key, B);
+        Assert.Equal((null, ConnectionRefusal.Key), (verified, refusal));
         // An acceptor with a different key cannot produce a valid acceptance either.
         Assert.Equal(ConnectionRefusal.Key, Handshake.ReadVerdict(Handshake.Verdict(ConnectionRefusal.None, claim, nonce, Key), claim, nonce, new ClusterKey("the key of another one")));
     }
@@ -25,7 +25,7 @@ public sealed class ConnectionTests
         foreach (var other in (PeerList[])[List("a", "a,b"), List("a", "a,b,c,d"), List("a", "a,b,c", "a")])
         {
             var (_, message, nonce) = Dial(other, "b", Key);
-            Assert.Equal(ConnectionRefusal.List, Handshake.Judge(message, nonce, Key, B).Refusal);
+            Assert.Equal(ConnectionRefusal.List, Handshake.VerifyClaim(message, nonce, Key, B).Refusal);
         }
     }
 
@@ -36,21 +36,21 @@ public sealed class ConnectionTests
     public void A_connection_intended_for_another_peer_is_refused(string receiver)
     {
         var (_, message, nonce) = Dial(A, receiver, Key);
-        Assert.Equal(ConnectionRefusal.Receiver, Handshake.Judge(message, nonce, Key, B).Refusal);
+        Assert.Equal(ConnectionRefusal.Receiver, Handshake.VerifyClaim(message, nonce, Key, B).Refusal);
     }
 
     [Fact]
     public void A_connection_from_the_peer_itself_or_from_an_unlisted_peer_is_refused()
     {
-        Assert.Equal(ConnectionRefusal.Receiver, Judge(B, "b", B));
-        Assert.Equal(ConnectionRefusal.List, Judge(List("x", "x,a,b,c"), "b", B));
+        Assert.Equal(ConnectionRefusal.Receiver, Verify(B, "b", B));
+        Assert.Equal(ConnectionRefusal.List, Verify(List("x", "x,a,b,c"), "b", B));
     }
 
     [Fact]
     public void A_claim_replayed_against_another_nonce_is_refused()
     {
         var (_, message, _) = Dial(A, "b", Key);
-        Assert.Equal(ConnectionRefusal.Key, Handshake.Judge(message, Handshake.NewNonce(), Key, B).Refusal);
+        Assert.Equal(ConnectionRefusal.Key, Handshake.VerifyClaim(message, Handshake.CreateNonce(), Key, B).Refusal);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class ConnectionTests
         {
             var changed = (byte[])message.Clone();
             changed[i] ^= 1;
-            Assert.Equal(ConnectionRefusal.Key, Handshake.Judge(changed, nonce, Key, B).Refusal);
+            Assert.Equal(ConnectionRefusal.Key, Handshake.VerifyClaim(changed, nonce, Key, B).Refusal);
         }
     }
 
@@ -69,46 +69,46 @@ public sealed class ConnectionTests
     public void A_modified_replayed_skipped_or_reflected_frame_fails_verification()
     {
         var (claim, _, nonce) = Dial(A, "b", Key);
-        var (forth, back) = Handshake.ConnectionKeys(claim, nonce, Key);
-        var sending = new FrameSeal(forth);
-        byte[][] frames = [sending.Close([1]), sending.Close([2]), sending.Close([3])];
+        var (fromDialer, fromAcceptor) = Handshake.ConnectionKeys(claim, nonce, Key);
+        var sending = new FrameSeal(fromDialer);
+        byte[][] frames = [sending.Seal([1]), sending.Seal([2]), sending.Seal([3])];
 
-        Assert.Equal([1, 2], Opened(forth, frames[0], frames[1]));
-        Assert.Equal([1], Opened(forth, frames[0], frames[0]));
-        Assert.Equal([1], Opened(forth, frames[0], frames[2]));
-        Assert.Empty(Opened(back, frames[0]));
+        Assert.Equal([1, 2], OpenAll(fromDialer, frames[0], frames[1]));
+        Assert.Equal([1], OpenAll(fromDialer, frames[0], frames[0]));
+        Assert.Equal([1], OpenAll(fromDialer, frames[0], frames[2]));
+        Assert.Empty(OpenAll(fromAcceptor, frames[0]));
         frames[0][0] ^= 1;
-        Assert.Empty(Opened(forth, frames[0]));
-        Assert.Empty(Opened(forth, [1, 2, 3]));
+        Assert.Empty(OpenAll(fromDialer, frames[0]));
+        Assert.Empty(OpenAll(fromDialer, [1, 2, 3]));
     }
 
     [Fact]
     public async Task A_peer_with_a_different_key_or_list_is_refused_and_the_others_still_elect_a_leader()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
-        await using var stranger = peers.Strange(key: "not the key of this cluster");
-        await using var other = peers.Strange(initial: ["p1"]);
+        await using var outsider = peers.CreateOutsider(key: "not the key of this cluster");
+        await using var other = peers.CreateOutsider(initial: ["p1"]);
         await Wait.UntilAsync(() => peers.Stores.Skip(1).All(s => s.RefusedConnections >= 2), "both are refused");
 
         var candidacy = new Candidacy("e", new CandidateId("p1", "x"), TimeSpan.FromSeconds(10));
-        await Assert.ThrowsAsync<TimeoutException>(() => stranger.AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(1)));
+        await Assert.ThrowsAsync<TimeoutException>(() => outsider.AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(1)));
         await peers.Stores[0].AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
     }
 
-    private static ConnectionRefusal Judge(PeerList from, string to, PeerList by)
+    private static ConnectionRefusal Verify(PeerList from, string to, PeerList by)
     {
         var (_, message, nonce) = Dial(from, to, Key);
-        return Handshake.Judge(message, nonce, Key, by).Refusal;
+        return Handshake.VerifyClaim(message, nonce, Key, by).Refusal;
     }
 
     private static (Claim Claim, byte[] Message, byte[] Nonce) Dial(PeerList from, string to, ClusterKey key)
     {
-        var nonce = Handshake.NewNonce();
-        var claim = new Claim(from.Self, to, from.Fingerprint, Handshake.NewNonce());
+        var nonce = Handshake.CreateNonce();
+        var claim = new Claim(from.Self, to, from.Fingerprint, Handshake.CreateNonce());
         return (claim, Handshake.Write(claim, nonce, key), nonce);
     }
 
-    private static List<int> Opened(byte[] key, params byte[][] frames)
+    private static List<int> OpenAll(byte[] key, params byte[][] frames)
     {
         var receiving = new FrameSeal(key);
         return [.. frames.Select(f => receiving.Open(f)).TakeWhile(f => f is not null).Select(f => (int)f!.Value.Span[0])];

@@ -16,8 +16,8 @@ public sealed class FrameFileTests : IDisposable
     public void Appended_frames_are_read_back()
     {
         Write(3);
-        Assert.Equal([0, 1, 2], Read(out var cutOff));
-        Assert.Equal(0, cutOff);
+        Assert.Equal([0, 1, 2], Read(out var truncatedBytes));
+        Assert.Equal(0, truncatedBytes);
     }
 
     [Fact]
@@ -30,8 +30,8 @@ public sealed class FrameFileTests : IDisposable
         for (var length = whole.Length + 1; length < longer.Length; length++)
         {
             File.WriteAllBytes(FilePath, longer[..length]);
-            Assert.Equal([0, 1], Read(out var cutOff));
-            Assert.Equal(length - whole.Length, cutOff);
+            Assert.Equal([0, 1], Read(out var truncatedBytes));
+            Assert.Equal(length - whole.Length, truncatedBytes);
             Assert.Equal(whole, File.ReadAllBytes(FilePath));
         }
     }
@@ -68,8 +68,8 @@ public sealed class FrameFileTests : IDisposable
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
-            log.Store(new Ready { HardState = new HardState(7, "b", TimeSpan.FromSeconds(2)), CutFrom = 1, Entries = [Entry(1), Entry(2), Entry(3)] });
-            log.Store(new Ready { HardState = new HardState(8, null, TimeSpan.Zero), CutFrom = 3, Entries = [Entry(3, term: 8)] });
+            log.Store(new Ready { HardState = new HardState(7, "b", TimeSpan.FromSeconds(2)), TruncateFrom = 1, Entries = [Entry(1), Entry(2), Entry(3)] });
+            log.Store(new Ready { HardState = new HardState(8, null, TimeSpan.Zero), TruncateFrom = 3, Entries = [Entry(3, term: 8)] });
         }
 
         using (var log = GroupLog.Open(FilePath, "a", "e"))
@@ -91,7 +91,7 @@ public sealed class FrameFileTests : IDisposable
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
-            log.Store(new Ready { HardState = new HardState(7, "b", TimeSpan.FromSeconds(2)), CutFrom = 1, Entries = [Entry(1), Entry(2)] });
+            log.Store(new Ready { HardState = new HardState(7, "b", TimeSpan.FromSeconds(2)), TruncateFrom = 1, Entries = [Entry(1), Entry(2)] });
             for (var term = 8; term < 20; term++)
                 log.Store(new Ready { HardState = new HardState(term, null, TimeSpan.Zero) });
         }
@@ -99,7 +99,7 @@ public sealed class FrameFileTests : IDisposable
         var before = new FileInfo(FilePath).Length;
         using var again = GroupLog.Open(FilePath, "a", "e", afterFailure: true);
         Assert.InRange(new FileInfo(FilePath).Length, 1, before - 1);
-        again.Store(new Ready { CutFrom = 3, Entries = [Entry(3)] });
+        again.Store(new Ready { TruncateFrom = 3, Entries = [Entry(3)] });
         again.Dispose();
         using var restored = GroupLog.Open(FilePath, "a", "e");
         Assert.Equal(new HardState(19, null, TimeSpan.Zero), restored.Restored.HardState);
@@ -124,7 +124,7 @@ public sealed class FrameFileTests : IDisposable
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
-            Assert.False(log.Restored.Forgotten);
+            Assert.False(log.Restored.HasLostState);
             log.Store(new Ready { HardState = new HardState(7, "b", TimeSpan.Zero) });
         }
 
@@ -137,12 +137,12 @@ public sealed class FrameFileTests : IDisposable
             log.Store(new Ready { HardState = new HardState(8, null, TimeSpan.Zero) });
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
-            Assert.True(log.Restored.Forgotten);
-            log.BroughtUpToDate();
+            Assert.True(log.Restored.HasLostState);
+            log.MarkRecovered();
         }
 
         using var restored = GroupLog.Open(FilePath, "a", "e");
-        Assert.False(restored.Restored.Forgotten);
+        Assert.False(restored.Restored.HasLostState);
     }
 
     [Fact]
@@ -164,9 +164,9 @@ public sealed class FrameFileTests : IDisposable
             file.Append([i, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
     }
 
-    private int[] Read(out long cutOff)
+    private int[] Read(out long truncatedBytes)
     {
-        using var file = FrameFile.Open(FilePath, out var frames, out cutOff);
+        using var file = FrameFile.Open(FilePath, out var frames, out truncatedBytes);
         return [.. frames.Select(f => (int)f[0])];
     }
 }

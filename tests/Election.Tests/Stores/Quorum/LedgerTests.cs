@@ -3,7 +3,7 @@ using AspireElection.Conformance;
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>Tests the ledger when peers are slow or unresponsive, or when writes exceed its capacity.</summary>
-public sealed class LedgerTests : StoreFacts
+public sealed class LedgerTests : StoreTestBase
 {
     private PeersInProcess _peers = null!;
     private Term _term = null!;
@@ -11,38 +11,38 @@ public sealed class LedgerTests : StoreFacts
     /// <summary>Starts three peers and makes the first one the leader.</summary>
     public override async ValueTask InitializeAsync()
     {
-        _peers = Keep(await PeersInProcess.StartAsync(3));
-        _term = (await Acquire(_peers.Stores[0], Stand("p1"))).Term;
+        _peers = DisposeAfterTest(await PeersInProcess.StartAsync(3));
+        _term = (await Acquire(_peers.Stores[0], CreateCandidacy("p1"))).Term;
     }
 
     [Fact]
     public async Task A_forwarded_write_without_a_response_reports_an_unknown_outcome_and_is_not_retried()
     {
-        await _peers.Stores[1].AppendAsync(_term, "log", "known", 10, default).AsTask().WaitAsync(Bound);
-        _peers.Stores[0].IsCut = static () => true;
+        await _peers.Stores[1].AppendAsync(_term, "log", "known", 10, default).AsTask().WaitAsync(WaitTimeout);
+        _peers.Stores[0].IsIsolated = static () => true;
         var unknown = await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => _peers.Stores[1].AppendAsync(_term, "log", "unknown", 10, default).AsTask().WaitAsync(Bound));
+            () => _peers.Stores[1].AppendAsync(_term, "log", "unknown", 10, default).AsTask().WaitAsync(WaitTimeout));
         Assert.Contains("may or may not have been applied", unknown.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Uncommitted_writes_count_toward_the_ledger_capacity()
     {
-        _peers.Stores[1].IsCut = _peers.Stores[2].IsCut = static () => true;
+        _peers.Stores[1].IsIsolated = _peers.Stores[2].IsIsolated = static () => true;
         var text = new string('x', 200_000);
         var writes = Enumerable.Range(0, 9).Select(n => WriteAsync(n)).ToList();
         // This call is queued after the writes, so they have all been processed when it returns.
-        await _peers.Stores[0].WaitingAsync(Election);
-        _peers.Stores[1].IsCut = _peers.Stores[2].IsCut = static () => false;
-        var taken = (await Task.WhenAll(writes)).Count(t => t);
-        Assert.InRange(taken, 1, 5);
-        Assert.Equal(taken, (await _peers.Stores[0].ReadAsync(Election, "key", default).AsTask().WaitAsync(Bound)).Count);
+        await _peers.Stores[0].CountWaitingAsync(Election);
+        _peers.Stores[1].IsIsolated = _peers.Stores[2].IsIsolated = static () => false;
+        var accepted = (await Task.WhenAll(writes)).Count(t => t);
+        Assert.InRange(accepted, 1, 5);
+        Assert.Equal(accepted, (await _peers.Stores[0].ReadAsync(Election, "key", default).AsTask().WaitAsync(WaitTimeout)).Count);
 
         async Task<bool> WriteAsync(int n)
         {
             try
             {
-                await _peers.Stores[0].WriteAsync(_term, $"key-{n}", text, default).AsTask().WaitAsync(Bound);
+                await _peers.Stores[0].WriteAsync(_term, $"key-{n}", text, default).AsTask().WaitAsync(WaitTimeout);
                 return true;
             }
             catch (StoreUnavailableException)
@@ -56,11 +56,11 @@ public sealed class LedgerTests : StoreFacts
     [Fact]
     public async Task A_write_pending_when_the_term_ends_reports_an_unknown_outcome_rather_than_a_stale_term()
     {
-        _peers.Stores[1].IsCut = _peers.Stores[2].IsCut = static () => true;
+        _peers.Stores[1].IsIsolated = _peers.Stores[2].IsIsolated = static () => true;
         var write = _peers.Stores[0].WriteAsync(_term, "key", "value", default).AsTask();
-        await _peers.Stores[0].WaitingAsync(Election);
-        await _peers.Stores[0].ReleaseAsync(_term, default).AsTask().WaitAsync(Bound);
-        var unknown = await Assert.ThrowsAsync<StoreUnavailableException>(() => write.WaitAsync(Bound));
+        await _peers.Stores[0].CountWaitingAsync(Election);
+        await _peers.Stores[0].ReleaseAsync(_term, default).AsTask().WaitAsync(WaitTimeout);
+        var unknown = await Assert.ThrowsAsync<StoreUnavailableException>(() => write.WaitAsync(WaitTimeout));
         Assert.Contains("may or may not have been applied", unknown.Message, StringComparison.Ordinal);
     }
 }

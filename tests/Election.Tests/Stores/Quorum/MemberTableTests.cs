@@ -11,10 +11,10 @@ public sealed class MemberTableTests
         var clock = new SimulatedClock();
         MemberTable[] tables = [new("e", clock), new("e", clock)];
         var gone = new CandidateId("n", "1");
-        tables[0].Beat(new Member("e", gone, Role.Follower, 0, null, 0));
+        tables[0].RecordHeartbeat(new Member("e", gone, Role.Follower, 0, null, 0));
         tables[0].Leave(gone);
         tables[1].Merge(tables[0].Rows());
-        Assert.True(Assert.Single(tables[1].Rows()).Gone, "a peer accepts a recent tombstone for an unknown member");
+        Assert.True(Assert.Single(tables[1].Rows()).IsTombstone, "a peer accepts a recent tombstone for an unknown member");
         for (var minute = 1; minute <= 40; minute++)
         {
             // The peers restart in turn and receive the tombstone from each other, which restarts its retention period.

@@ -13,9 +13,9 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     private readonly List<WebApplication> _servers = [];
 
-    private readonly Dictionary<string, Uri> _list;
+    private readonly Dictionary<string, Uri> _addresses;
 
-    private PeersInProcess(string folder, Dictionary<string, Uri> list) => (Folder, _list) = (folder, list);
+    private PeersInProcess(string folder, Dictionary<string, Uri> addresses) => (Folder, _addresses) = (folder, addresses);
 
     public string Folder { get; }
 
@@ -23,8 +23,8 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     public static async Task<PeersInProcess> StartAsync(int count, params string[] initial)
     {
-        var list = Enumerable.Range(1, count).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
-        var peers = new PeersInProcess(Directory.CreateTempSubdirectory("quorum-").FullName, list);
+        var addresses = Enumerable.Range(1, count).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
+        var peers = new PeersInProcess(Directory.CreateTempSubdirectory("quorum-").FullName, addresses);
         await peers.OpenAsync(initial);
         return peers;
     }
@@ -38,7 +38,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
         await OpenAsync([]);
     }
 
-    public QuorumClient Client(params string[] initial) => new(_list, initial, Key, BootClock.Instance);
+    public QuorumClient Client(params string[] initial) => new(_addresses, initial, Key, BootClock.Instance);
 
     public static void MapQuorum(WebApplication server, QuorumStore store)
     {
@@ -51,11 +51,11 @@ internal sealed class PeersInProcess : IAsyncDisposable
     }
 
     /// <summary>Creates a second store that claims to be the first peer, with a separate data folder.</summary>
-    public QuorumStore Strange(string key = Key, params string[] initial) => new(
+    public QuorumStore CreateOutsider(string key = Key, params string[] initial) => new(
         new QuorumOptions
         {
             NodeId = "p1",
-            Peers = _list,
+            Peers = _addresses,
             DataDirectory = Path.Combine(Folder, $"strange-{Guid.NewGuid():N}"),
             ClusterKey = key,
             InitialLeaders = initial,
@@ -70,23 +70,23 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     private async Task OpenAsync(string[] initial)
     {
-        foreach (var id in _list.Keys)
+        foreach (var id in _addresses.Keys)
         {
             var store = new QuorumStore(
-                new QuorumOptions { NodeId = id, Peers = _list, DataDirectory = Folder, ClusterKey = Key, InitialLeaders = initial },
+                new QuorumOptions { NodeId = id, Peers = _addresses, DataDirectory = Folder, ClusterKey = Key, InitialLeaders = initial },
                 BootClock.Instance);
             Stores.Add(store);
-            await ServeAsync(_list[id], store);
+            await ServeAsync(_addresses[id], store);
         }
 
-        await Task.WhenAll(Stores.Select(ConnectedAsync));
+        await Task.WhenAll(Stores.Select(WaitUntilConnectedAsync));
     }
 
     /// <summary>
     /// Waits until the peer reaches a majority. Connecting can be slow when other tests keep all cores busy, and no
     /// test measures that.
     /// </summary>
-    private static async Task ConnectedAsync(QuorumStore store)
+    private static async Task WaitUntilConnectedAsync(QuorumStore store)
     {
         for (var attempt = 1; ; attempt++)
         {

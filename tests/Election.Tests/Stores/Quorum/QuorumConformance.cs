@@ -5,8 +5,8 @@ namespace AspireElection.Stores.Quorum;
 /// <summary>Runs the store conformance suite against three peers, which are handed to the tests in rotation.</summary>
 public sealed class QuorumConformance : StoreConformance<QuorumStore>
 {
-    private readonly Dictionary<(string Election, long Invented), Grant> _granted = [];
-    private readonly Dictionary<string, (IElectionStore Store, Term Term, long Invented)> _holds = [];
+    private readonly Dictionary<(string Election, long RequestedToken), Grant> _granted = [];
+    private readonly Dictionary<string, (IElectionStore Store, Term Term, long RequestedToken)> _holds = [];
     private readonly SemaphoreSlim _granting = new(1);
     private PeersInProcess _peers = null!;
     private int _created;
@@ -17,7 +17,7 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
     /// <summary>
     /// A leader waits one slot for its peers to report their candidates, and then chooses among those it knows.
     /// </summary>
-    protected override TimeSpan Turn => TimeSpan.FromMilliseconds(50);
+    protected override TimeSpan ReservationDuration => TimeSpan.FromMilliseconds(50);
 
     public override async ValueTask InitializeAsync() => _peers = await PeersInProcess.StartAsync(3);
 
@@ -31,27 +31,27 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
     protected override Task<QuorumStore> CreateStoreAsync() => Task.FromResult(_peers.Stores[_created++ % _peers.Stores.Count]);
 
     protected override async Task<int> CountWaitingAsync(string election) =>
-        (await Task.WhenAll(_peers.Stores.Select(s => s.WaitingAsync(election)))).Sum();
+        (await Task.WhenAll(_peers.Stores.Select(s => s.CountWaitingAsync(election)))).Sum();
 
     /// <summary>
     /// Only the leader can write, so a term that a test made up is mapped to a real term of its candidate, after the
     /// previous term is released.
     /// </summary>
-    protected override async ValueTask<Term> GrantedAsync(IElectionStore store, Term invented)
+    protected override async ValueTask<Term> GetWritableTermAsync(IElectionStore store, Term syntheticTerm)
     {
         await _granting.WaitAsync();
         try
         {
-            var held = _holds.GetValueOrDefault(invented.Election);
-            if (_granted.TryGetValue((invented.Election, invented.Token), out var known))
-                return invented with { Token = known.Term.Token };
-            if (held.Term is not null && held.Invented > invented.Token)
-                return invented with { Token = held.Term.Token - 1 };
+            var held = _holds.GetValueOrDefault(syntheticTerm.Election);
+            if (_granted.TryGetValue((syntheticTerm.Election, syntheticTerm.Token), out var known))
+                return syntheticTerm with { Token = known.Term.Token };
+            if (held.Term is not null && held.RequestedToken > syntheticTerm.Token)
+                return syntheticTerm with { Token = held.Term.Token - 1 };
             if (held.Term is not null)
                 await Release(held.Store, held.Term);
-            var grant = await Acquire(store, new Candidacy(invented.Election, invented.Candidate, LongLease));
-            _granted[(invented.Election, invented.Token)] = grant;
-            _holds[invented.Election] = (store, grant.Term, invented.Token);
+            var grant = await Acquire(store, new Candidacy(syntheticTerm.Election, syntheticTerm.Candidate, LongLease));
+            _granted[(syntheticTerm.Election, syntheticTerm.Token)] = grant;
+            _holds[syntheticTerm.Election] = (store, grant.Term, syntheticTerm.Token);
             return grant.Term;
         }
         finally

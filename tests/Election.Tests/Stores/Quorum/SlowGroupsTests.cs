@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Stores.Quorum.Replicated;
+using AspireElection.Stores.Quorum.StateMachine;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -9,12 +9,12 @@ namespace AspireElection.Stores.Quorum;
 /// <summary>Tests groups whose message latency exceeds the retry interval for read confirmations.</summary>
 public sealed class SlowGroupsTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan Way = TimeSpan.FromMilliseconds(120);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(120);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("quorum-slow-").FullName;
     private readonly ConcurrentDictionary<string, Group> _groups = new();
-    private TimeSpan _way;
+    private TimeSpan _latency;
 
     public async ValueTask DisposeAsync()
     {
@@ -35,16 +35,16 @@ public sealed class SlowGroupsTests : IAsyncDisposable
         }
 
         var candidacy = new Candidacy("e", new CandidateId("a", "1"), TimeSpan.FromSeconds(60));
-        await _groups["a"].AcquireAsync(candidacy, default).WaitAsync(Bound);
-        _way = Way;
-        var answer = await _groups["a"].ReadAsync(new LedgerQuery(IsLog: false, string.Empty), default).WaitAsync(Bound);
-        Assert.Equal(LedgerOutcome.Done, answer.Outcome);
+        await _groups["a"].AcquireAsync(candidacy, default).WaitAsync(Timeout);
+        _latency = Latency;
+        var response = await _groups["a"].ReadAsync(new LedgerQuery(IsLog: false, string.Empty), default).WaitAsync(Timeout);
+        Assert.Equal(LedgerOutcome.Done, response.Outcome);
     }
 
     private async Task DeliverAsync(RaftMessage message)
     {
-        await Task.Delay(_way);
+        await Task.Delay(_latency);
         if (_groups.TryGetValue(message.To, out var group))
-            group.Hear(message);
+            group.Receive(message);
     }
 }

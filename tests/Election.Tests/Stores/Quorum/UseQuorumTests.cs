@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Quorum;
 /// <summary>Tests peers configured as in an application: one web host each, registered with <c>UseQuorum</c>.</summary>
 public sealed class UseQuorumTests
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task Three_web_hosts_elect_a_leader_and_elect_another_when_it_stops()
@@ -22,9 +22,9 @@ public sealed class UseQuorumTests
         {
             await Task.WhenAll(hosts.Select(host => host.StartAsync()));
             var campaigns = hosts.Select(host => host.Services.GetRequiredKeyedService<Candidate>("jobs").UntilLeadingAsync()).ToList();
-            var first = await Task.WhenAny(campaigns).WaitAsync(Bound);
-            await hosts[campaigns.IndexOf(first)].StopAsync().WaitAsync(Bound);
-            var second = await Task.WhenAny(campaigns.Where(c => c != first)).WaitAsync(Bound);
+            var first = await Task.WhenAny(campaigns).WaitAsync(Timeout);
+            await hosts[campaigns.IndexOf(first)].StopAsync().WaitAsync(Timeout);
+            var second = await Task.WhenAny(campaigns.Where(c => c != first)).WaitAsync(Timeout);
             Assert.True((await second).Token > (await first).Token);
         }
         finally
@@ -42,7 +42,7 @@ public sealed class UseQuorumTests
         await using var first = Build("p1", peers, folder.Path, hasMigrations: true);
         await using var second = Build("p2", peers, folder.Path, hasMigrations: true);
 
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => first.GetElection("jobs").WaitForJobAsync("migrations").WaitAsync(Bound));
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => first.GetElection("jobs").WaitForJobAsync("migrations").WaitAsync(Timeout));
         Assert.Contains("cannot elect until the host listens", refusal.Message, StringComparison.Ordinal);
 
         await Task.WhenAll(first.StartAsync(), second.StartAsync());
@@ -89,8 +89,8 @@ public sealed class UseQuorumTests
         var builder = WebApplication.CreateSlimBuilder();
         builder.AddElection("jobs").UseQuorum(Options("a", peers, folder.Path));
         await using var app = builder.Build();
-        var wrong = await Assert.ThrowsAsync<ArgumentException>(() => app.StartAsync());
-        Assert.StartsWith("Peers has the address 'h:1' for 'a' and 'b'; allowed: a unique address for each peer", wrong.Message, StringComparison.Ordinal);
+        var error = await Assert.ThrowsAsync<ArgumentException>(() => app.StartAsync());
+        Assert.StartsWith("Peers has the address 'h:1' for 'a' and 'b'; allowed: a unique address for each peer", error.Message, StringComparison.Ordinal);
     }
 
     private static WebApplication Build(string id, Dictionary<string, Uri> peers, string folder, bool hasMigrations = false)
@@ -109,7 +109,7 @@ public sealed class UseQuorumTests
         var peer = app.Services.GetRequiredService<QuorumStore>();
         PeersInProcess.MapQuorum(app, peer);
         // Otherwise the web server would wait for the other peers' connections to close.
-        app.Lifetime.ApplicationStopping.Register(() => _ = peer.CloseLinesAsync());
+        app.Lifetime.ApplicationStopping.Register(() => _ = peer.CloseConnectionsAsync());
         return app;
     }
 

@@ -13,59 +13,59 @@ internal sealed class Cluster : IAsyncDisposable
     /// How much a process may grow after its first measurement. On PostgreSQL, 29 additional handles were seen within a
     /// minute of faults; it is not known whether the pool or a leak holds them.
     /// </summary>
-    private static readonly ProcessSize MostGrowth = new(Megabytes: 60, Threads: 20, Handles: 60);
+    private static readonly ProcessSize MaxGrowth = new(Megabytes: 60, Threads: 20, Handles: 60);
 
-    private static readonly TimeSpan SettleLimit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(60);
 
     private readonly List<Node> _nodes = [];
     private readonly string[] _variables;
     private readonly Dictionary<string, ProcessSize> _sizes = [];
     private RegisterReader? _register;
 
-    private Cluster(Ground ground, TimeSpan lease, string[] variables)
+    private Cluster(Testbed testbed, TimeSpan leaseDuration, string[] variables)
     {
-        Ground = ground;
-        Lease = lease;
+        Testbed = testbed;
+        LeaseDuration = leaseDuration;
         _variables = variables;
     }
 
-    public Ground Ground { get; }
+    public Testbed Testbed { get; }
 
-    public TimeSpan Lease { get; }
+    public TimeSpan LeaseDuration { get; }
 
     public Recording Recording { get; } = new();
 
     public IReadOnlyList<Node> Nodes => _nodes;
 
     /// <summary>The node that reports being the leader, or null unless there is exactly one.</summary>
-    public Node? Leader => _nodes.Where(n => n.Leads).ToList() is [var leader] ? leader : null;
+    public Node? Leader => _nodes.Where(n => n.IsLeader).ToList() is [var leader] ? leader : null;
 
-    public IEnumerable<Node> Followers => _nodes.Where(n => n.Runs && !n.Leads);
+    public IEnumerable<Node> Followers => _nodes.Where(n => n.IsRunning && !n.IsLeader);
 
     /// <summary>Starts the nodes n1, n2, … on a dedicated testbed and waits for a leader.</summary>
-    /// <param name="store">The name of the store, as <see cref="Ground.Of"/> accepts it.</param>
-    /// <param name="lease">The lease duration of the election.</param>
+    /// <param name="store">The name of the store, as <see cref="Testbed.Create"/> accepts it.</param>
+    /// <param name="leaseDuration">The lease duration of the election.</param>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="sameId">Whether all nodes use the same node ID, as with a copied configuration.</param>
     /// <param name="variables">Additional environment variables for every node.</param>
     public static async Task<Cluster> StartAsync(
-        string store, TimeSpan lease, int nodes = 3, bool sameId = false, params string[] variables)
+        string store, TimeSpan leaseDuration, int nodes = 3, bool sameId = false, params string[] variables)
     {
-        Lateness.Begin();
-        var ground = Ground.Of(store, nodes);
-        var cluster = new Cluster(ground, lease, variables);
+        SchedulingDelay.Start();
+        var testbed = Testbed.Create(store, nodes);
+        var cluster = new Cluster(testbed, leaseDuration, variables);
         try
         {
-            await ground.StartAsync();
-            cluster._register = new RegisterReader(ground, cluster.Recording);
+            await testbed.StartAsync();
+            cluster._register = new RegisterReader(testbed, cluster.Recording);
             for (var i = 1; i <= nodes; i++)
                 cluster.Add(sameId ? "twin" : $"n{i}", $"n{i}");
             await Task.WhenAll(cluster._nodes.Select(n => n.StartAsync()));
-            await cluster.SettledAsync();
+            await cluster.WaitForLeaderAsync();
             // Let the run-once job finish before any fault: if a leader is killed between the job's effect and its
             // record, repeating the job is correct.
             if (!variables.Any(v => v.StartsWith(Variables.Migrations, StringComparison.Ordinal)))
-                await cluster.OnceDoneAsync();
+                await cluster.WaitForRunOnceJobAsync();
             return cluster;
         }
         catch
@@ -76,10 +76,10 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>Waits until exactly one node leads and all running, unfrozen nodes agree on its term.</summary>
-    public async Task<Node> SettledAsync(TimeSpan? within = null)
+    public async Task<Node> WaitForLeaderAsync(TimeSpan? within = null)
     {
         Node? leader = null;
-        await RunClock.UntilAsync(() => (leader = Agreed()) is not null, within ?? SettleLimit, () => "all nodes to agree on one leader: " + Text());
+        await RunClock.UntilAsync(() => (leader = FindAgreedLeader()) is not null, within ?? ConvergenceTimeout, () => "all nodes to agree on one leader: " + Describe());
         return leader!;
     }
 
@@ -90,15 +90,15 @@ internal sealed class Cluster : IAsyncDisposable
     /// <param name="exceptTerm">A term that does not count as a recovery.</param>
     /// <param name="oldTerm">A term that counts only if it outlasts the rest of its trust window.</param>
     /// <returns>The leadership, the recovery time, and a message if the bound was exceeded (otherwise null).</returns>
-    public async Task<(Reign Reign, TimeSpan After, string? Late)> LedAgainAsync(
+    public async Task<(LeadershipPeriod LeadershipPeriod, TimeSpan After, string? Late)> MeasureRecoveryAsync(
         string fault, TimeSpan since, TimeSpan within, long exceptTerm = 0, long oldTerm = 0)
     {
-        Reign? next = null;
+        LeadershipPeriod? next = null;
         // Wait longer than the bound, so that a slow recovery is measured instead of timing out.
         await RunClock.UntilAsync(
-            () => (next = FirstAfter(since, exceptTerm, oldTerm)) is not null, within + SettleLimit, () => "a node to lead again: " + Text());
+            () => (next = FirstAfter(since, exceptTerm, oldTerm)) is not null, within + ConvergenceTimeout, () => "a node to lead again: " + Describe());
         var after = next!.Start > since ? next.Start - since : TimeSpan.Zero;
-        var late = Lateness.Excused(since, next.Start);
+        var late = SchedulingDelay.Allowance(since, next.Start);
         return (next, after, after - late <= within ? null : string.Create(
             CultureInfo.InvariantCulture,
             $"{fault}: recovered after {after.TotalMilliseconds:0} ms; the bound is {within.TotalMilliseconds:0} ms, plus {late.TotalMilliseconds:0} ms for measured scheduling delay"));
@@ -111,16 +111,16 @@ internal sealed class Cluster : IAsyncDisposable
     {
         foreach (var node in _nodes)
         {
-            node.ProxyOrNone?.Heal();
-            if (node.Runs && node.Process.IsFrozen)
-                node.Process.Continue();
+            node.ProxyOrNull?.Heal();
+            if (node.IsRunning && node.Process.IsFrozen)
+                node.Process.Resume();
         }
 
         // A node that hands over stops leading long before its process exits.
-        foreach (var node in _nodes.Where(n => n.Runs && n.Process.IsToEnd))
-            await node.Process.EndAsync();
-        await Task.WhenAll(_nodes.Where(n => !n.Runs).Select(n => n.StartAsync()));
-        return await SettledAsync();
+        foreach (var node in _nodes.Where(n => n.IsRunning && n.Process.IsExitExpected))
+            await node.Process.WaitForExitAsync();
+        await Task.WhenAll(_nodes.Where(n => !n.IsRunning).Select(n => n.StartAsync()));
+        return await WaitForLeaderAsync();
     }
 
     /// <summary>
@@ -129,19 +129,19 @@ internal sealed class Cluster : IAsyncDisposable
     /// </summary>
     public async Task CheckJobsAsync(bool wiped = false)
     {
-        string? found = "the jobs were not checked";
-        for (var end = RunClock.Now + SettleLimit; found is not null && RunClock.Now < end; await Task.Delay(20))
-            found = await JobsAsync(await SettledAsync()) ?? (wiped ? null : await OnceAsync()) ?? Left();
-        if (found is not null)
-            Recording.Found(RunClock.Now, found);
+        string? problem = "the jobs were not checked";
+        for (var end = RunClock.Now + ConvergenceTimeout; problem is not null && RunClock.Now < end; await Task.Delay(20))
+            problem = await CheckJobStatesAsync(await WaitForLeaderAsync()) ?? (wiped ? null : await CheckRunOnceJobAsync()) ?? FindJobOnFollower();
+        if (problem is not null)
+            Recording.AddViolation(RunClock.Now, problem);
     }
 
     /// <summary>
     /// Records the resource usage of each process that has no baseline yet. Call it while no fault is active.
     /// </summary>
-    public void Weigh()
+    public void RecordBaselineSizes()
     {
-        foreach (var process in _nodes.Where(n => n.Runs).Select(n => n.Process))
+        foreach (var process in _nodes.Where(n => n.IsRunning).Select(n => n.Process))
         {
             if (process.Size is { } size)
                 _sizes.TryAdd(process.Name, size);
@@ -151,7 +151,7 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>Returns the baseline and current resource usage of each running process.</summary>
     public IReadOnlyList<(string Process, ProcessSize Before, ProcessSize Now)> Growth() =>
     [
-        .. _nodes.Where(n => n.Runs && _sizes.ContainsKey(n.Process.Name) && n.Process.Size is not null)
+        .. _nodes.Where(n => n.IsRunning && _sizes.ContainsKey(n.Process.Name) && n.Process.Size is not null)
             .Select(n => (n.Process.Name, _sizes[n.Process.Name], n.Process.Size!)),
     ];
 
@@ -159,10 +159,10 @@ internal sealed class Cluster : IAsyncDisposable
     {
         foreach (var (process, before, now) in Growth())
         {
-            if (now.Megabytes - before.Megabytes > MostGrowth.Megabytes || now.Threads - before.Threads > MostGrowth.Threads ||
-                now.Handles - before.Handles > MostGrowth.Handles)
+            if (now.Megabytes - before.Megabytes > MaxGrowth.Megabytes || now.Threads - before.Threads > MaxGrowth.Threads ||
+                now.Handles - before.Handles > MaxGrowth.Handles)
             {
-                Recording.Found(RunClock.Now, $"{process} grew from {before} to {now}");
+                Recording.AddViolation(RunClock.Now, $"{process} grew from {before} to {now}");
             }
         }
     }
@@ -173,70 +173,70 @@ internal sealed class Cluster : IAsyncDisposable
             await _register.DisposeAsync();
         foreach (var node in _nodes)
             await node.DisposeAsync();
-        await Ground.DisposeAsync();
+        await Testbed.DisposeAsync();
     }
 
     /// <summary>Describes the state of each node, for failure messages.</summary>
-    public string Text() => string.Join("; ", _nodes.Select(n =>
-        $"{n.Label}: {(n.Runs ? n.Process.IsFrozen ? "frozen" : n.Process.Last?.ToString() ?? "no response" : "not running")}"));
+    public string Describe() => string.Join("; ", _nodes.Select(n =>
+        $"{n.Label}: {(n.IsRunning ? n.Process.IsFrozen ? "frozen" : n.Process.LastStatus?.ToString() ?? "no response" : "not running")}"));
 
     private void Add(string nodeId, string label)
     {
-        var proxy = Ground.Server is { } server ? new TcpProxy(server.Port) : null;
-        _nodes.Add(new Node(nodeId, label, proxy, StartOf, Recording));
+        var proxy = Testbed.Server is { } server ? new TcpProxy(server.Port) : null;
+        _nodes.Add(new Node(nodeId, label, proxy, CreateStartInfo, Recording));
     }
 
-    private (ProcessStartInfo Info, string[] Variables) StartOf(Node node)
+    private (ProcessStartInfo Info, string[] Variables) CreateStartInfo(Node node)
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "FaultNode.dll");
-        var flags = $"--store {Ground.Store} --lock-name {Ground.Election} --node-id {node.NodeId} --status-line false " +
-            $"--lease-duration {Lease.TotalMilliseconds}ms {Ground.Flags}";
+        var assembly = Path.Combine(AppContext.BaseDirectory, "FaultNode.dll");
+        var flags = $"--store {Testbed.Store} --lock-name {Testbed.Election} --node-id {node.NodeId} --status-line false " +
+            $"--lease-duration {LeaseDuration.TotalMilliseconds}ms {Testbed.Flags}";
         return (
-            Privileges.Start($"\"{program}\" {flags}"),
-            [.. Ground.Variables(node.ProxyOrNone?.Port ?? 0), $"ELECTION_ADMIN_TOKEN={Node.AdminToken}", $"{Variables.Owner}={Environment.ProcessId}", .. _variables]);
+            Privileges.Start($"\"{assembly}\" {flags}"),
+            [.. Testbed.Variables(node.ProxyOrNull?.Port ?? 0), $"ELECTION_ADMIN_TOKEN={Node.AdminToken}", $"{Variables.Owner}={Environment.ProcessId}", .. _variables]);
     }
 
-    private Node? Agreed()
+    private Node? FindAgreedLeader()
     {
-        var answers = _nodes.Where(n => n.Runs && !n.Process.IsFrozen).Select(n => (Node: n, Status: n.Process.Last)).ToList();
-        if (answers.Count == 0 || answers.Any(a => a.Status is null) || answers.Count(a => a.Status!.IsLeader) != 1)
+        var statuses = _nodes.Where(n => n.IsRunning && !n.Process.IsFrozen).Select(n => (Node: n, Status: n.Process.LastStatus)).ToList();
+        if (statuses.Count == 0 || statuses.Any(a => a.Status is null) || statuses.Count(a => a.Status!.IsLeader) != 1)
             return null;
-        var leader = answers.Single(a => a.Status!.IsLeader);
-        return answers.All(a => a.Status!.LeaderTerm == leader.Status!.Term) ? leader.Node : null;
+        var leader = statuses.Single(a => a.Status!.IsLeader);
+        return statuses.All(a => a.Status!.LeaderTerm == leader.Status!.Term) ? leader.Node : null;
     }
 
-    private Reign? FirstAfter(TimeSpan since, long exceptTerm, long oldTerm) => Recording.Reigns
-        .Where(r => r.LastSure >= (r.Term == oldTerm ? since + Lease : since) && r.Term != exceptTerm)
+    private LeadershipPeriod? FirstAfter(TimeSpan since, long exceptTerm, long oldTerm) => Recording.Periods
+        .Where(r => r.LastConfirmedAt >= (r.Term == oldTerm ? since + LeaseDuration : since) && r.Term != exceptTerm)
         .MinBy(r => r.Start);
 
     /// <summary>
     /// Waits until the leader's job is running in the given term, because there is nothing to drain before that.
     /// Returns false if the term ends first.
     /// </summary>
-    public async Task<bool> JobRunsAsync(Node leader, long term)
+    public async Task<bool> WaitForJobAsync(Node leader, long term)
     {
-        var reign = Recording.Reigns.Single(r => r.Term == term);
+        var period = Recording.Periods.Single(r => r.Term == term);
         await RunClock.UntilAsync(
-            () => reign.Ended is not null || Recording.RunningJobs.Contains((leader.Process.Name, term)),
-            SettleLimit,
-            () => $"the job to run on {leader.Label} in term {term}: {Text()}");
-        return reign.Ended is null;
+            () => period.EndedAt is not null || Recording.RunningJobs.Contains((leader.Process.Name, term)),
+            ConvergenceTimeout,
+            () => $"the job to run on {leader.Label} in term {term}: {Describe()}");
+        return period.EndedAt is null;
     }
 
     /// <summary>
     /// Describes a job that is running on a node other than the leader, or returns null if there is none.
     /// </summary>
-    private string? Left() => Leader is { } leader && Recording.RunningJobs.FirstOrDefault(r => r.Process != leader.Process.Name) is { Process: { } other } run
+    private string? FindJobOnFollower() => Leader is { } leader && Recording.RunningJobs.FirstOrDefault(r => r.Process != leader.Process.Name) is { Process: { } other } run
         ? $"the job still runs on {other} in term {run.Term}, but {leader.Process.Name} leads"
         : null;
 
     /// <summary>Returns the event lines that each node has printed since the given time.</summary>
-    public string SaidSince(TimeSpan from) => string.Join('\n', _nodes.Where(n => n.Runs).Select(n => n.Process.SaidSince(from)));
+    public string EventsSince(TimeSpan from) => string.Join('\n', _nodes.Where(n => n.IsRunning).Select(n => n.Process.EventsSince(from)));
 
     /// <summary>Waits until the run-once job has taken effect and is recorded as done.</summary>
-    private async Task OnceDoneAsync()
+    private async Task WaitForRunOnceJobAsync()
     {
-        for (var end = RunClock.Now + SettleLimit; await OnceAsync(isNoted: true) is { } missing; await Task.Delay(20))
+        for (var end = RunClock.Now + ConvergenceTimeout; await CheckRunOnceJobAsync(mustBeRecorded: true) is { } missing; await Task.Delay(20))
         {
             if (RunClock.Now > end)
                 throw new TimeoutException(missing);
@@ -244,15 +244,15 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>Returns null if the run-once job took effect exactly once, or a description of the problem.</summary>
-    private async Task<string?> OnceAsync(bool isNoted = false)
+    private async Task<string?> CheckRunOnceJobAsync(bool mustBeRecorded = false)
     {
         try
         {
-            await using var store = await Ground.OpenStoreAsync();
+            await using var store = await Testbed.OpenStoreAsync();
             var key = JobState.KeyPrefix + new OnceJob().Name;
-            if (isNoted && !((await store.ReadAsync(Ground.Election, key, CancellationToken.None)).TryGetValue(key, out var note) && JobState.FromJson(note)?.DoneVersion is not null))
+            if (mustBeRecorded && !((await store.ReadAsync(Testbed.Election, key, CancellationToken.None)).TryGetValue(key, out var record) && JobState.FromJson(record)?.DoneVersion is not null))
                 return "the run-once job is not recorded as done";
-            var effects = await store.ReadLogAsync(Ground.Election, OnceJob.Log, CancellationToken.None);
+            var effects = await store.ReadLogAsync(Testbed.Election, OnceJob.Log, CancellationToken.None);
             return effects.Count == 1 ? null : $"the run-once job took effect {effects.Count} times";
         }
         catch (StoreUnavailableException exception)
@@ -265,7 +265,7 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>
     /// Returns null if the leader reports the expected state for each job, or a description of the problem.
     /// </summary>
-    private async Task<string?> JobsAsync(Node leader)
+    private async Task<string?> CheckJobStatesAsync(Node leader)
     {
         try
         {
@@ -275,11 +275,11 @@ internal sealed class Cluster : IAsyncDisposable
                 var (name, state, term, runs) = (
                     job.GetProperty("job").GetString(), job.GetProperty("state").GetString()!,
                     job.GetProperty("lastTerm").GetInt64(), job.GetProperty("runs").GetInt64());
-                if (name == "writing" && (state != "running" || term != leader.Process.Last?.Term))
-                    return $"the job 'writing' is '{state}' in term {term} while term {leader.Process.Last?.Term} leads";
+                if (name == "writing" && (state != "running" || term != leader.Process.LastStatus?.Term))
+                    return $"the job 'writing' is '{state}' in term {term} while term {leader.Process.LastStatus?.Term} leads";
                 if (name == "once" && state != "done")
                     return $"the job 'once' is '{state}' after {runs} runs";
-                if (name == "migrations" && Ground.HasMigrations && state != "done")
+                if (name == "migrations" && Testbed.HasMigrations && state != "done")
                     return $"the migrations are '{state}': {job}";
             }
 

@@ -7,7 +7,7 @@ internal sealed class Direction
     private long _delay;
 
     /// <summary>Called with the connection and the data of each chunk that is sent.</summary>
-    public Action<ProxiedConnection, ReadOnlyMemory<byte>>? Passes { get; set; }
+    public Action<ProxiedConnection, ReadOnlyMemory<byte>>? OnChunk { get; set; }
 
     /// <summary>The latency added to each chunk.</summary>
     public TimeSpan Delay
@@ -17,7 +17,7 @@ internal sealed class Direction
     }
 
     /// <summary>Whether data is currently discarded.</summary>
-    public bool Loses { get; private set; }
+    public bool IsDropping { get; private set; }
 
     /// <summary>
     /// Buffers data until <see cref="Restore"/> is called. The sender blocks when the buffer is full.
@@ -25,21 +25,21 @@ internal sealed class Direction
     public void Hold() => _held ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Accepts data and discards it.</summary>
-    public void Lose() => Loses = true;
+    public void Drop() => IsDropping = true;
 
     public void Restore()
     {
         Delay = TimeSpan.Zero;
-        Loses = false;
+        IsDropping = false;
         var held = _held;
         _held = null;
         held?.TrySetResult();
     }
 
     /// <summary>Completes when data is no longer being held.</summary>
-    public async Task OpenAsync(CancellationToken ending)
+    public async Task WaitUntilOpenAsync(CancellationToken stopping)
     {
         while (_held is { } held)
-            await held.Task.WaitAsync(ending);
+            await held.Task.WaitAsync(stopping);
     }
 }

@@ -15,7 +15,7 @@ internal static class FileSizeLimit
     /// <param name="bytes">The limit, or null for none.</param>
     public static void Set(int process, ulong? bytes)
     {
-        var limit = new Limit { Now = bytes ?? Unlimited, AtMost = Unlimited };
+        var limit = new Limit { Soft = bytes ?? Unlimited, Hard = Unlimited };
         if (SetLimit(process, FileSize, in limit, IntPtr.Zero) != 0)
             throw new Win32Exception(Marshal.GetLastPInvokeError());
     }
@@ -27,7 +27,7 @@ internal static class FileSizeLimit
     [StructLayout(LayoutKind.Sequential)]
     private struct Limit
     {
-        public ulong Now;
-        public ulong AtMost;
+        public ulong Soft;
+        public ulong Hard;
     }
 }

@@ -10,7 +10,7 @@ internal sealed class JobRuns
     private readonly List<Run> _runs = [];
     private readonly List<(string Process, TimeSpan At)> _stops = [];
 
-    public void Began(string process, TimeSpan at, long term)
+    public void OnStarted(string process, TimeSpan at, long term)
     {
         var run = new Run(process, term, at);
         // A line from a killed process may be read after the kill.
@@ -20,7 +20,7 @@ internal sealed class JobRuns
     }
 
     /// <summary>Ends the runs of the given term on the given process.</summary>
-    public void Ended(string process, TimeSpan at, long term)
+    public void OnEnded(string process, TimeSpan at, long term)
     {
         foreach (var run in _runs.Where(r => r.Process == process && r.Term == term && r.From <= at))
             run.To = Earlier(run.To, at);
@@ -30,7 +30,7 @@ internal sealed class JobRuns
     /// Ends all runs on a process that has exited or is frozen. A frozen process learns that its term has ended when it
     /// resumes.
     /// </summary>
-    public void Stopped(string process, TimeSpan at)
+    public void OnProcessStopped(string process, TimeSpan at)
     {
         _stops.Add((process, at));
         foreach (var run in _runs.Where(r => r.Process == process))
@@ -44,19 +44,19 @@ internal sealed class JobRuns
     /// Returns the overlaps between runs on different processes. The older run must have ended, because its last line
     /// may not have been read yet. Runs that never end are found through <see cref="Open"/>.
     /// </summary>
-    public IEnumerable<(TimeSpan From, TimeSpan To, string What)> Doubled()
+    public IEnumerable<(TimeSpan From, TimeSpan To, string Description)> Overlaps()
     {
         for (var i = 0; i < _runs.Count; i++)
         {
             for (var j = i + 1; j < _runs.Count; j++)
             {
-                var (old, young) = _runs[i].Term < _runs[j].Term ? (_runs[i], _runs[j]) : (_runs[j], _runs[i]);
-                if (old.Process == young.Process || old.To is not { } oldEnds)
+                var (older, newer) = _runs[i].Term < _runs[j].Term ? (_runs[i], _runs[j]) : (_runs[j], _runs[i]);
+                if (older.Process == newer.Process || older.To is not { } oldEnds)
                     continue;
-                var from = old.From > young.From ? old.From : young.From;
-                var to = young.To is { } ends && ends < oldEnds ? ends : oldEnds;
+                var from = older.From > newer.From ? older.From : newer.From;
+                var to = newer.To is { } ends && ends < oldEnds ? ends : oldEnds;
                 if (to > from)
-                    yield return (from, to, $"the job ran on {old.Process} in term {old.Term} and on {young.Process} in term {young.Term}");
+                    yield return (from, to, $"the job ran on {older.Process} in term {older.Term} and on {newer.Process} in term {newer.Term}");
             }
         }
     }

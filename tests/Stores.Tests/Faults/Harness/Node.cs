@@ -9,7 +9,7 @@ internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<No
     public const string AdminToken = "admin-token-of-the-faults";
 
     private NodeProcess? _process;
-    private int _life;
+    private int _startCount;
 
     public string NodeId => nodeId;
 
@@ -19,13 +19,13 @@ internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<No
     /// <summary>The proxy to the store's server. Throws if the store has no server.</summary>
     public TcpProxy Proxy => proxy ?? throw new InvalidOperationException("This store has no server, so the node has no proxy.");
 
-    public TcpProxy? ProxyOrNone => proxy;
+    public TcpProxy? ProxyOrNull => proxy;
 
     public NodeProcess Process => _process ?? throw new InvalidOperationException($"{nodeId} was not started.");
 
-    public bool Runs => _process is { HasEnded: false };
+    public bool IsRunning => _process is { HasExited: false };
 
-    public bool Leads => _process is { IsFrozen: false, Last.IsLeader: true };
+    public bool IsLeader => _process is { IsFrozen: false, LastStatus.IsLeader: true };
 
     /// <summary>Starts the node, replacing its previous process if it has one.</summary>
     public async Task StartAsync()
@@ -37,8 +37,8 @@ internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<No
         }
 
         var (info, variables) = start(this);
-        _process = new NodeProcess($"{label}#{++_life}", info, variables, recording);
-        await _process.ListensAsync();
+        _process = new NodeProcess($"{label}#{++_startCount}", info, variables, recording);
+        await _process.WaitUntilListeningAsync();
     }
 
     public async ValueTask DisposeAsync()

@@ -11,22 +11,22 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// The second tier samples less often to save CPU. The event lines give the exact interval of every term in both
     /// tiers.
     /// </summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 30);
-    private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 30);
+    private static readonly TimeSpan PollIntervalAfterError = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
     private readonly WorkerProcess _process;
     private readonly Recording _recording;
-    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _stopping = new();
     private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 1 }) { Timeout = Timeout.InfiniteTimeSpan };
-    private volatile ElectionAnswer? _last;
-    private Task _asking = Task.CompletedTask;
+    private volatile ReportedStatus? _lastStatus;
+    private Task _polling = Task.CompletedTask;
 
     public NodeProcess(string name, ProcessStartInfo info, IEnumerable<string> variables, Recording recording)
     {
         Name = name;
         _recording = recording;
-        _process = new WorkerProcess(info, variables, Hear);
+        _process = new WorkerProcess(info, variables, OnOutputLine);
     }
 
     /// <summary>The node's label and start count, such as <c>n1#2</c>.</summary>
@@ -36,60 +36,60 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public bool IsFrozen { get; private set; }
 
-    public bool HasEnded => _process.HasEnded;
+    public bool HasExited => _process.HasExited;
 
     /// <summary>Whether the process has been signaled to exit. It may still be running.</summary>
-    public bool IsToEnd { get; private set; }
+    public bool IsExitExpected { get; private set; }
 
     public ProcessSize? Size => ProcessSize.Of(_process.Id);
 
     /// <summary>The latest status, or null before the first response and after the process has exited.</summary>
-    public ElectionAnswer? Last => HasEnded ? null : _last;
+    public ReportedStatus? LastStatus => HasExited ? null : _lastStatus;
 
     public IReadOnlyList<string> Output => _process.Output;
 
     public IReadOnlyList<string> Errors => _process.Errors;
 
     /// <summary>Returns the event lines printed since the given time, for failure messages.</summary>
-    public string SaidSince(TimeSpan from) => string.Join(
-        '\n', Output.Where(l => EventLine.Parse(l) is { } said && said.At >= from).TakeLast(40).Prepend($"{Name}:"));
+    public string EventsSince(TimeSpan from) => string.Join(
+        '\n', Output.Where(l => EventLine.Parse(l) is { } parsed && parsed.At >= from).TakeLast(40).Prepend($"{Name}:"));
 
     public int Id => _process.Id;
 
-    public Task ListensAsync() => RunClock.UntilAsync(
-        () => Address is not null || HasEnded, StartLimit, () => $"{Name} to listen; its error output: {string.Join('\n', Errors)}");
+    public Task WaitUntilListeningAsync() => RunClock.UntilAsync(
+        () => Address is not null || HasExited, StartTimeout, () => $"{Name} to listen; its error output: {string.Join('\n', Errors)}");
 
     /// <summary>Sends SIGKILL and returns the time at which it was sent.</summary>
     public TimeSpan Kill()
     {
-        IsToEnd = true;
-        return Stopped(Send(Signal.Kill));
+        IsExitExpected = true;
+        return RecordStop(Send(Signal.Kill));
     }
 
     /// <summary>Sends SIGTERM and returns the time at which it was sent.</summary>
     public TimeSpan Terminate()
     {
-        IsToEnd = true;
+        IsExitExpected = true;
         return Send(Signal.Terminate);
     }
 
     public TimeSpan Freeze()
     {
         IsFrozen = true;
-        return Stopped(Send(Signal.Stop));
+        return RecordStop(Send(Signal.Stop));
     }
 
-    public TimeSpan Continue()
+    public TimeSpan Resume()
     {
         IsFrozen = false;
         return Send(Signal.Continue);
     }
 
-    public async Task<int> EndAsync()
+    public async Task<int> WaitForExitAsync()
     {
-        var code = await _process.EndAsync();
-        Stopped(RunClock.Now);
-        await _asking;
+        var code = await _process.WaitForExitAsync();
+        RecordStop(RunClock.Now);
+        await _polling;
         return code;
     }
 
@@ -104,20 +104,20 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         http.DefaultRequestHeaders.Authorization = new("Bearer", Node.AdminToken);
-        using var answer = await http.PostAsync(new Uri(Address!, path), null);
-        return (int)answer.StatusCode;
+        using var response = await http.PostAsync(new Uri(Address!, path), null);
+        return (int)response.StatusCode;
     }
 
     public async ValueTask DisposeAsync()
     {
-        IsToEnd = true;
-        await _ending.CancelAsync();
-        if (!HasEnded)
+        IsExitExpected = true;
+        await _stopping.CancelAsync();
+        if (!HasExited)
             Kill();
-        await EndAsync();
+        await WaitForExitAsync();
         await _process.DisposeAsync();
         _http.Dispose();
-        _ending.Dispose();
+        _stopping.Dispose();
     }
 
     private TimeSpan Send(int signal)
@@ -131,46 +131,46 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// Records that the job can no longer write. If the process resumes later, it learns immediately that its term has
     /// ended.
     /// </summary>
-    private TimeSpan Stopped(TimeSpan at)
+    private TimeSpan RecordStop(TimeSpan at)
     {
-        _recording.Stopped(Name, at);
+        _recording.OnProcessStopped(Name, at);
         return at;
     }
 
-    private void Hear(string line)
+    private void OnOutputLine(string line)
     {
         if (line.StartsWith("listening: ", StringComparison.Ordinal))
         {
             Address = new Uri(line["listening: ".Length..]);
-            _asking = AskAsync();
+            _polling = PollAsync();
         }
 
-        if (EventLine.Parse(line) is not { } said)
+        if (EventLine.Parse(line) is not { } parsed)
             return;
-        if (said.What == EventLine.Became)
-            _recording.Became(Name, said.At, said.Term);
-        else if (said.What is EventLine.Lost or EventLine.ToldLost)
-            _recording.Ended(Name, said.At, said.Term);
-        else if (said.What == EventLine.JobStarted)
-            _recording.JobBegan(Name, said.At, said.Term);
-        else if (said.What == EventLine.JobEnded)
-            _recording.JobEnded(Name, said.At, said.Term);
+        if (parsed.Kind == EventLine.BecameLeader)
+            _recording.OnBecameLeader(Name, parsed.At, parsed.Term);
+        else if (parsed.Kind is EventLine.Lost or EventLine.LossSignaled)
+            _recording.OnLeadershipEnded(Name, parsed.At, parsed.Term);
+        else if (parsed.Kind == EventLine.JobStarted)
+            _recording.OnJobStarted(Name, parsed.At, parsed.Term);
+        else if (parsed.Kind == EventLine.JobEnded)
+            _recording.OnJobEnded(Name, parsed.At, parsed.Term);
     }
 
     /// <summary>Polls the status with one request at a time, so that the responses of a process are ordered.</summary>
-    private async Task AskAsync()
+    private async Task PollAsync()
     {
-        while (!HasEnded && !_ending.IsCancellationRequested)
+        while (!HasExited && !_stopping.IsCancellationRequested)
         {
-            var pause = Pause;
+            var pause = PollInterval;
             try
             {
                 var sent = RunClock.Now;
-                var json = await _http.GetByteArrayAsync(new Uri(Address!, "/election"), _ending.Token);
-                var answered = RunClock.Now;
-                var answer = ElectionAnswer.Parse(json);
-                _recording.Answered(Name, sent, answered, answer.Term, answer.IsLeader);
-                _last = answer;
+                var json = await _http.GetByteArrayAsync(new Uri(Address!, "/election"), _stopping.Token);
+                var receivedAt = RunClock.Now;
+                var response = ReportedStatus.Parse(json);
+                _recording.OnStatus(Name, sent, receivedAt, response.Term, response.IsLeader);
+                _lastStatus = response;
             }
             catch (OperationCanceledException)
             {
@@ -179,13 +179,13 @@ internal sealed class NodeProcess : IAsyncDisposable
             catch (HttpRequestException)
             {
                 // The process is about to exit, or was killed during a response.
-                pause = PauseAfterError;
+                pause = PollIntervalAfterError;
             }
 
             await Task.Delay(pause);
         }
 
-        if (HasEnded && !IsToEnd)
-            _recording.Found(RunClock.Now, string.Create(CultureInfo.InvariantCulture, $"{Name} exited unexpectedly: {string.Join(' ', Errors.TakeLast(5))}"));
+        if (HasExited && !IsExitExpected)
+            _recording.AddViolation(RunClock.Now, string.Create(CultureInfo.InvariantCulture, $"{Name} exited unexpectedly: {string.Join(' ', Errors.TakeLast(5))}"));
     }
 }

@@ -8,27 +8,27 @@ namespace AspireElection.Faults.Harness;
 /// <summary>A connection from a node and the corresponding connection to the server.</summary>
 internal sealed class ProxiedConnection(Socket node, Direction toServer, Direction toNode) : IDisposable
 {
-    private const int PieceSize = 16 * 1024;
+    private const int ChunkSize = 16 * 1024;
 
     /// <summary>The number of chunks in flight per direction at which the sender blocks.</summary>
-    private const int MostPieces = 32;
+    private const int MaxChunks = 32;
 
     private readonly Socket _server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-    private readonly CancellationTokenSource _over = new();
+    private readonly CancellationTokenSource _closed = new();
     private volatile bool _nodeIsHalfOpen;
     private volatile bool _serverIsHalfOpen;
 
     /// <summary>Whether any data on this connection was discarded.</summary>
     public bool LostBytes { get; private set; }
 
-    public async Task ServeAsync(int target, CancellationToken ending)
+    public async Task ServeAsync(int target, CancellationToken stopping)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_over.Token, ending);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token, stopping);
         try
         {
             node.NoDelay = true;
             // While traffic is held, the server must not see the connection attempt either.
-            await toServer.OpenAsync(stop.Token);
+            await toServer.WaitUntilOpenAsync(stop.Token);
             await _server.ConnectAsync(new IPEndPoint(IPAddress.Loopback, target), stop.Token);
             var up = PumpAsync(node, _server, toServer, () => _nodeIsHalfOpen, () => _serverIsHalfOpen, stop.Token);
             var down = PumpAsync(_server, node, toNode, () => _serverIsHalfOpen, () => _nodeIsHalfOpen, stop.Token);
@@ -39,7 +39,7 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         catch (Exception exception) when (exception is SocketException or OperationCanceledException or ObjectDisposedException)
         {
             // One side closed or the server refused the connection. Reset the other side as soon as traffic can pass.
-            await HeardAsync(ending);
+            await WaitUntilUnblockedAsync(stopping);
             Reset();
         }
     }
@@ -63,13 +63,13 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         Close(node, reset: false);
     }
 
-    private async Task HeardAsync(CancellationToken ending)
+    private async Task WaitUntilUnblockedAsync(CancellationToken stopping)
     {
         try
         {
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(_over.Token, ending);
-            await toServer.OpenAsync(stop.Token);
-            await toNode.OpenAsync(stop.Token);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token, stopping);
+            await toServer.WaitUntilOpenAsync(stop.Token);
+            await toNode.WaitUntilOpenAsync(stop.Token);
         }
         catch (OperationCanceledException)
         {
@@ -85,7 +85,7 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         Stop();
     }
 
-    private void Stop() => _over.Cancel();
+    private void Stop() => _closed.Cancel();
 
     private static void Close(Socket socket, bool reset)
     {
@@ -110,18 +110,18 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
     private async Task PumpAsync(
         Socket from, Socket to, Direction direction, Func<bool> fromIsHalfOpen, Func<bool> toIsHalfOpen, CancellationToken stop)
     {
-        var pieces = Channel.CreateBounded<(byte[] Bytes, long ReadAt)>(MostPieces);
-        var delivering = DeliverAsync(pieces.Reader, to, direction, fromIsHalfOpen, stop);
-        var buffer = new byte[PieceSize];
+        var chunks = Channel.CreateBounded<(byte[] Bytes, long ReadAt)>(MaxChunks);
+        var delivering = DeliverAsync(chunks.Reader, to, direction, fromIsHalfOpen, stop);
+        var buffer = new byte[ChunkSize];
         try
         {
             while (await from.ReceiveAsync(buffer, stop) is > 0 and var count)
             {
-                direction.Passes?.Invoke(this, buffer.AsMemory(0, count));
-                if (direction.Loses || fromIsHalfOpen())
+                direction.OnChunk?.Invoke(this, buffer.AsMemory(0, count));
+                if (direction.IsDropping || fromIsHalfOpen())
                     LostBytes = true;
                 else
-                    await pieces.Writer.WriteAsync((buffer[..count], Stopwatch.GetTimestamp()), stop);
+                    await chunks.Writer.WriteAsync((buffer[..count], Stopwatch.GetTimestamp()), stop);
             }
         }
         catch (Exception exception) when (toIsHalfOpen() && exception is SocketException or ObjectDisposedException)
@@ -129,10 +129,10 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
             // The test closed this side.
         }
 
-        pieces.Writer.Complete();
+        chunks.Writer.Complete();
         await delivering;
         // A FIN is held like any other packet.
-        await direction.OpenAsync(stop);
+        await direction.WaitUntilOpenAsync(stop);
         if (toIsHalfOpen())
             await Task.Delay(Timeout.Infinite, stop);
         else
@@ -140,13 +140,13 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
     }
 
     private static async Task DeliverAsync(
-        ChannelReader<(byte[] Bytes, long ReadAt)> pieces, Socket to, Direction direction, Func<bool> isGone, CancellationToken stop)
+        ChannelReader<(byte[] Bytes, long ReadAt)> chunks, Socket to, Direction direction, Func<bool> isGone, CancellationToken stop)
     {
-        await foreach (var (bytes, readAt) in pieces.ReadAllAsync(stop))
+        await foreach (var (bytes, readAt) in chunks.ReadAllAsync(stop))
         {
             if (direction.Delay - Stopwatch.GetElapsedTime(readAt) is { Ticks: > 0 } left)
                 await Task.Delay(left, stop);
-            await direction.OpenAsync(stop);
+            await direction.WaitUntilOpenAsync(stop);
             if (isGone())
                 continue;
             for (var sent = 0; sent < bytes.Length;)

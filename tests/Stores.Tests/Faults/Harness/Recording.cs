@@ -7,31 +7,31 @@ namespace AspireElection.Faults.Harness;
 /// the request and the response, so only what is certain for that interval counts. A process that twice reports leading
 /// the same term led throughout, because stepping down is final (which is also checked).
 /// </summary>
-/// <param name="excused">
+/// <param name="allowance">
 /// Returns how much of an interval is explained by a stall of the machine. Defaults to the measured
-/// <see cref="Lateness"/>.
+/// <see cref="SchedulingDelay"/>.
 /// </param>
-internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = null)
+internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = null)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Process, long Term), Reign> _reigns = [];
-    private readonly List<Reign> _inOrder = [];
-    private readonly Dictionary<string, long> _seenBy = [];
+    private readonly Dictionary<(string Process, long Term), LeadershipPeriod> _periods = [];
+    private readonly List<LeadershipPeriod> _inOrder = [];
+    private readonly Dictionary<string, long> _highestTermSeen = [];
     private readonly List<string> _violations = [];
     private readonly List<string> _overdue = [];
-    private readonly List<(TimeSpan From, TimeSpan To, TimeSpan AtMost)> _allowed = [];
+    private readonly List<(TimeSpan From, TimeSpan To, TimeSpan MaxOverlap)> _allowed = [];
     private readonly JobRuns _jobs = new();
-    private long _written;
+    private long _highestWrittenToken;
 
     public int Samples { get; private set; }
 
     public int Writes { get; private set; }
 
     /// <summary>The number of times the term changed.</summary>
-    public int Changes => Math.Max(0, Reigns.Count - 1);
+    public int LeaderChanges => Math.Max(0, Periods.Count - 1);
 
     /// <summary>All leaderships, in the order in which they were first observed.</summary>
-    public IReadOnlyList<Reign> Reigns
+    public IReadOnlyList<LeadershipPeriod> Periods
     {
         get
         {
@@ -43,78 +43,78 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
     /// <summary>Records the response to a status poll.</summary>
     /// <param name="process">The name of the process. A restarted node is a different process.</param>
     /// <param name="sent">When the request was sent.</param>
-    /// <param name="answered">When the response arrived.</param>
+    /// <param name="received">When the response arrived.</param>
     /// <param name="term">The reported term.</param>
-    /// <param name="leads">Whether the node reported being the leader.</param>
-    public void Answered(string process, TimeSpan sent, TimeSpan answered, long term, bool leads)
+    /// <param name="isLeader">Whether the node reported being the leader.</param>
+    public void OnStatus(string process, TimeSpan sent, TimeSpan received, long term, bool isLeader)
     {
         lock (_gate)
         {
             Samples++;
-            if (_seenBy.TryGetValue(process, out var before) && term < before)
-                Violated(sent, $"{process} went back from term {before} to {term}");
-            _seenBy[process] = Math.Max(before, term);
-            if (!leads)
+            if (_highestTermSeen.TryGetValue(process, out var before) && term < before)
+                AddViolationLocked(sent, $"{process} went back from term {before} to {term}");
+            _highestTermSeen[process] = Math.Max(before, term);
+            if (!isLeader)
             {
-                foreach (var own in _inOrder.Where(r => r.Process == process && r.LastSure > TimeSpan.MinValue))
-                    own.Denied = true;
+                foreach (var own in _inOrder.Where(r => r.Process == process && r.LastConfirmedAt > TimeSpan.MinValue))
+                    own.HasSteppedDown = true;
                 return;
             }
 
-            var reign = Of(process, term);
-            if (reign.Denied)
-                Violated(sent, $"{process} leads in term {term} again after reporting that it had stepped down");
-            if (answered < reign.Start)
-                reign.Start = answered;
-            if (sent < reign.FirstAsked)
-                reign.FirstAsked = sent;
-            if (sent > reign.LastSure)
-                reign.LastSure = sent;
+            var period = GetOrAddPeriod(process, term);
+            if (period.HasSteppedDown)
+                AddViolationLocked(sent, $"{process} leads in term {term} again after reporting that it had stepped down");
+            if (received < period.Start)
+                period.Start = received;
+            if (sent < period.FirstConfirmedAt)
+                period.FirstConfirmedAt = sent;
+            if (sent > period.LastConfirmedAt)
+                period.LastConfirmedAt = sent;
         }
     }
 
     /// <summary>Records a node's event that it became the leader.</summary>
-    public void Became(string process, TimeSpan at, long term)
+    public void OnBecameLeader(string process, TimeSpan at, long term)
     {
         lock (_gate)
         {
-            var reign = Of(process, term);
-            if (at < reign.Start)
-                reign.Start = at;
+            var period = GetOrAddPeriod(process, term);
+            if (at < period.Start)
+                period.Start = at;
         }
     }
 
     /// <summary>Records a node's event that its leadership ended or that the loss was signaled to its work.</summary>
-    public void Ended(string process, TimeSpan at, long term)
+    public void OnLeadershipEnded(string process, TimeSpan at, long term)
     {
         lock (_gate)
         {
-            var reign = Of(process, term);
-            if (reign.Ended is not { } before || at < before)
-                reign.Ended = at;
-            _jobs.Ended(process, at, term);
+            var period = GetOrAddPeriod(process, term);
+            if (period.EndedAt is not { } before || at < before)
+                period.EndedAt = at;
+            _jobs.OnEnded(process, at, term);
         }
     }
 
     /// <summary>Records that a leader's job started.</summary>
-    public void JobBegan(string process, TimeSpan at, long term)
+    public void OnJobStarted(string process, TimeSpan at, long term)
     {
         lock (_gate)
-            _jobs.Began(process, at, term);
+            _jobs.OnStarted(process, at, term);
     }
 
     /// <summary>Records that a leader's job ended.</summary>
-    public void JobEnded(string process, TimeSpan at, long term)
+    public void OnJobEnded(string process, TimeSpan at, long term)
     {
         lock (_gate)
-            _jobs.Ended(process, at, term);
+            _jobs.OnEnded(process, at, term);
     }
 
     /// <summary>Records that a process was killed, was frozen or exited.</summary>
-    public void Stopped(string process, TimeSpan at)
+    public void OnProcessStopped(string process, TimeSpan at)
     {
         lock (_gate)
-            _jobs.Stopped(process, at);
+            _jobs.OnProcessStopped(process, at);
     }
 
     /// <summary>The jobs that are running, according to the event lines read so far.</summary>
@@ -128,14 +128,14 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
     }
 
     /// <summary>Records a token read from the register. Must be called in the order of the writes.</summary>
-    public void Wrote(TimeSpan at, long token)
+    public void OnRegisterWrite(TimeSpan at, long token)
     {
         lock (_gate)
         {
             Writes++;
-            if (token < _written)
-                Violated(at, $"the register went back from token {_written} to {token}: a write of an older term was accepted");
-            _written = Math.Max(_written, token);
+            if (token < _highestWrittenToken)
+                AddViolationLocked(at, $"the register went back from token {_highestWrittenToken} to {token}: a write of an older term was accepted");
+            _highestWrittenToken = Math.Max(_highestWrittenToken, token);
         }
     }
 
@@ -143,24 +143,24 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
     /// Permits an overlap of limited length that starts in the given interval, because the store lost acknowledged
     /// state.
     /// </summary>
-    public void AllowOverlap(TimeSpan from, TimeSpan to, TimeSpan atMost)
+    public void AllowOverlap(TimeSpan from, TimeSpan to, TimeSpan maxOverlap)
     {
         lock (_gate)
-            _allowed.Add((from, to, atMost));
+            _allowed.Add((from, to, maxOverlap));
     }
 
     /// <summary>Records a violation that another part of the harness found.</summary>
-    public void Found(TimeSpan at, string what)
+    public void AddViolation(TimeSpan at, string description)
     {
         lock (_gate)
-            Violated(at, what);
+            AddViolationLocked(at, description);
     }
 
     /// <summary>Records a missed time bound. It fails the test, but is not a safety violation.</summary>
-    public void Late(TimeSpan at, string what)
+    public void AddOverdue(TimeSpan at, string description)
     {
         lock (_gate)
-            _overdue.Add(Text(at, what));
+            _overdue.Add(Format(at, description));
     }
 
     /// <summary>The time bounds that were missed.</summary>
@@ -174,7 +174,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
     }
 
     /// <summary>Returns all safety violations and missed time bounds.</summary>
-    public IReadOnlyList<string> Complaints() => [.. Violations(), .. Overdue];
+    public IReadOnlyList<string> Problems() => [.. Violations(), .. Overdue];
 
     /// <summary>Returns all safety violations in the recording so far.</summary>
     public IReadOnlyList<string> Violations()
@@ -182,20 +182,20 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         lock (_gate)
         {
             var violations = new List<string>(_violations);
-            var reigns = _inOrder.Where(r => r.LastSure > TimeSpan.MinValue).ToList();
-            for (var i = 0; i < reigns.Count; i++)
+            var periods = _inOrder.Where(r => r.LastConfirmedAt > TimeSpan.MinValue).ToList();
+            for (var i = 0; i < periods.Count; i++)
             {
-                for (var j = i + 1; j < reigns.Count; j++)
-                    Compare(reigns[i], reigns[j], violations);
+                for (var j = i + 1; j < periods.Count; j++)
+                    Compare(periods[i], periods[j], violations);
             }
 
-            foreach (var (from, to, what) in _jobs.Doubled())
-                CompareJobs(from, to, what, violations);
+            foreach (var (from, to, description) in _jobs.Overlaps())
+                CompareJobs(from, to, description, violations);
             return violations;
         }
     }
 
-    private void Compare(Reign one, Reign other, List<string> violations)
+    private void Compare(LeadershipPeriod one, LeadershipPeriod other, List<string> violations)
     {
         if (one.Term == other.Term)
         {
@@ -204,7 +204,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         }
 
         var (older, newer) = one.Term < other.Term ? (one, other) : (other, one);
-        if (older.FirstAsked > newer.LastSure)
+        if (older.FirstConfirmedAt > newer.LastConfirmedAt)
             violations.Add($"{older.Process} led with token {older.Term} after {newer.Process} had led with token {newer.Term}");
         var overlap = one.OverlapWith(other);
         if (overlap <= TimeSpan.Zero)
@@ -212,33 +212,33 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? excused = nu
         var from = one.Start > other.Start ? one.Start : other.Start;
         if (IsAllowed(from, overlap))
             return;
-        violations.Add(Text(from, $"two leaders for {overlap.TotalMilliseconds:0.0} ms: {one.Process} in term {one.Term} and {other.Process} in term {other.Term}"));
+        violations.Add(Format(from, $"two leaders for {overlap.TotalMilliseconds:0.0} ms: {one.Process} in term {one.Term} and {other.Process} in term {other.Term}"));
     }
 
     /// <summary>
     /// Checks a job overlap, allowing for scheduling delay: a busy machine delays the thread that cancels the work, and
     /// writes during that delay are fenced.
     /// </summary>
-    private void CompareJobs(TimeSpan from, TimeSpan to, string what, List<string> violations)
+    private void CompareJobs(TimeSpan from, TimeSpan to, string description, List<string> violations)
     {
         var overlap = to - from;
-        if (overlap > (excused ?? Lateness.Excused)(from, to) && !IsAllowed(from, overlap))
-            violations.Add(Text(from, $"{what} for {overlap.TotalMilliseconds:0.0} ms"));
+        if (overlap > (allowance ?? SchedulingDelay.Allowance)(from, to) && !IsAllowed(from, overlap))
+            violations.Add(Format(from, $"{description} for {overlap.TotalMilliseconds:0.0} ms"));
     }
 
-    private bool IsAllowed(TimeSpan from, TimeSpan overlap) => _allowed.Any(a => a.From <= from && from <= a.To && overlap <= a.AtMost);
+    private bool IsAllowed(TimeSpan from, TimeSpan overlap) => _allowed.Any(a => a.From <= from && from <= a.To && overlap <= a.MaxOverlap);
 
-    private Reign Of(string process, long term)
+    private LeadershipPeriod GetOrAddPeriod(string process, long term)
     {
-        if (_reigns.TryGetValue((process, term), out var reign))
-            return reign;
-        reign = new Reign(process, term);
-        _reigns[(process, term)] = reign;
-        _inOrder.Add(reign);
-        return reign;
+        if (_periods.TryGetValue((process, term), out var period))
+            return period;
+        period = new LeadershipPeriod(process, term);
+        _periods[(process, term)] = period;
+        _inOrder.Add(period);
+        return period;
     }
 
-    private void Violated(TimeSpan at, string what) => _violations.Add(Text(at, what));
+    private void AddViolationLocked(TimeSpan at, string description) => _violations.Add(Format(at, description));
 
-    private static string Text(TimeSpan at, string what) => string.Create(CultureInfo.InvariantCulture, $"{at.TotalSeconds:0.000} s: {what}");
+    private static string Format(TimeSpan at, string description) => string.Create(CultureInfo.InvariantCulture, $"{at.TotalSeconds:0.000} s: {description}");
 }

@@ -3,46 +3,46 @@ namespace AspireElection.Faults.Harness;
 /// <summary>Polls the fenced register until it is disposed.</summary>
 internal sealed class RegisterReader : IAsyncDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 20);
-    private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 20);
+    private static readonly TimeSpan PollIntervalAfterError = TimeSpan.FromMilliseconds(100);
 
-    private readonly Ground _ground;
+    private readonly Testbed _testbed;
     private readonly Recording _recording;
-    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _stopping = new();
     private readonly Task _reading;
 
-    public RegisterReader(Ground ground, Recording recording)
+    public RegisterReader(Testbed testbed, Recording recording)
     {
-        _ground = ground;
+        _testbed = testbed;
         _recording = recording;
         _reading = ReadAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
+        await _stopping.CancelAsync();
         await _reading;
-        _ending.Dispose();
+        _stopping.Dispose();
     }
 
     private async Task ReadAsync()
     {
         // A log is read in full each time, so its entries are compared with each other and only the last is recorded.
-        var isLog = _ground.Store is "file" or "quorum";
-        while (!_ending.IsCancellationRequested)
+        var isLog = _testbed.Store is "file" or "quorum";
+        while (!_stopping.IsCancellationRequested)
         {
-            var pause = isLog ? Pause * 5 : Pause;
+            var pause = isLog ? PollInterval * 5 : PollInterval;
             try
             {
-                var tokens = await _ground.ReadRegisterAsync();
+                var tokens = await _testbed.ReadRegisterAsync();
                 if (isLog)
                     Compare(tokens);
                 foreach (var token in isLog ? tokens.TakeLast(1) : tokens)
-                    _recording.Wrote(RunClock.Now, token);
+                    _recording.OnRegisterWrite(RunClock.Now, token);
             }
-            catch (Exception exception) when (_ground.IsAway(exception))
+            catch (Exception exception) when (_testbed.IsUnavailable(exception))
             {
-                pause = PauseAfterError;
+                pause = PollIntervalAfterError;
             }
 
             await Task.Delay(pause);
@@ -54,7 +54,7 @@ internal sealed class RegisterReader : IAsyncDisposable
         for (var i = 1; i < tokens.Count; i++)
         {
             if (tokens[i] < tokens[i - 1])
-                _recording.Found(RunClock.Now, $"the register holds token {tokens[i]} after {tokens[i - 1]}");
+                _recording.AddViolation(RunClock.Now, $"the register holds token {tokens[i]} after {tokens[i - 1]}");
         }
     }
 }

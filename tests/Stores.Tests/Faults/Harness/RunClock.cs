@@ -13,18 +13,18 @@ internal static class RunClock
     /// Converts a wall-clock timestamp from a process on this machine. It must be recent, because the two clocks may
     /// drift.
     /// </summary>
-    public static TimeSpan Of(DateTime utc) => Now - (DateTime.UtcNow - utc);
+    public static TimeSpan FromUtc(DateTime utc) => Now - (DateTime.UtcNow - utc);
 
     /// <summary>
     /// Waits for a condition, and throws a <see cref="TimeoutException"/> that describes it if the limit elapses.
     /// </summary>
-    public static async Task UntilAsync(Func<bool> holds, TimeSpan limit, Func<string> what)
+    public static async Task UntilAsync(Func<bool> condition, TimeSpan limit, Func<string> describe)
     {
         var end = Now + limit;
-        while (!holds())
+        while (!condition())
         {
             if (Now > end)
-                throw new TimeoutException($"Timed out after {limit.TotalSeconds:0.0} s waiting for {what()}");
+                throw new TimeoutException($"Timed out after {limit.TotalSeconds:0.0} s waiting for {describe()}");
             await Task.Delay(TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 2 : 10));
         }
     }

@@ -10,7 +10,7 @@ namespace AspireElection.Faults.Harness;
 internal class TcpProxy : IAsyncDisposable
 {
     private readonly HashSet<ProxiedConnection> _connections = [];
-    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _stopping = new();
     private volatile int _target;
     private TcpListener _listener;
     private Task _accepting;
@@ -99,11 +99,11 @@ internal class TcpProxy : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
+        await _stopping.CancelAsync();
         _listener.Stop();
         Cut();
         await _accepting;
-        _ending.Dispose();
+        _stopping.Dispose();
     }
 
     private ProxiedConnection[] All()
@@ -117,7 +117,7 @@ internal class TcpProxy : IAsyncDisposable
         try
         {
             while (true)
-                _ = ServeAsync(await listener.AcceptSocketAsync(_ending.Token));
+                _ = ServeAsync(await listener.AcceptSocketAsync(_stopping.Token));
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException or InvalidOperationException)
         {
@@ -132,7 +132,7 @@ internal class TcpProxy : IAsyncDisposable
             _connections.Add(connection);
         try
         {
-            await connection.ServeAsync(_target, _ending.Token);
+            await connection.ServeAsync(_target, _stopping.Token);
         }
         finally
         {

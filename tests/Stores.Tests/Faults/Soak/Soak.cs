@@ -4,13 +4,13 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Faults.Soaks;
 
 /// <summary>Injects a seeded random sequence of faults into a cluster while all checkers run continuously.</summary>
-internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int seed, Action<string> say)
+internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int seed, Action<string> log)
 {
-    private static readonly TimeSpan Lease = StoreCluster.TimedLease;
-    private static readonly TimeSpan BetweenLines = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LeaseDuration = StoreCluster.TimedLease;
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
 
     private readonly Random _random = new(seed);
-    private readonly Dictionary<(string Store, string Fault), SoakFigures> _figures = [];
+    private readonly Dictionary<(string Store, string Fault), SoakStatistics> _statistics = [];
     private readonly List<string> _violations = [];
     private readonly List<string> _overdue = [];
     private readonly List<string> _growth = [];
@@ -20,15 +20,15 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
     public TimeSpan Duration => duration;
 
     /// <summary>All stores, except Kubernetes if no API server can be started.</summary>
-    public static string[] StoresHere => [.. Fault.Everywhere.Where(store => store != "kubernetes" || KubernetesServer.IsAvailable)];
+    public static string[] AvailableStores => [.. Fault.AllStores.Where(store => store != "kubernetes" || KubernetesServer.IsAvailable)];
 
     public IReadOnlyList<string> Stores => stores;
 
-    public int Changes { get; private set; }
+    public int LeaderChanges { get; private set; }
 
-    public int Strikes { get; private set; }
+    public int Injections { get; private set; }
 
-    public long Answers { get; private set; }
+    public long Samples { get; private set; }
 
     public IReadOnlyList<string> Violations => _violations;
 
@@ -38,11 +38,11 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
     /// <summary>The growth in resource usage, one line per process.</summary>
     public IReadOnlyList<string> Growth => _growth;
 
-    public IEnumerable<SoakFigures> Figures => _figures.Values;
+    public IEnumerable<SoakStatistics> Statistics => _statistics.Values;
 
     public async Task RunAsync()
     {
-        say($"soak: {duration.TotalSeconds:0} s on {string.Join(", ", stores)}; seed {seed}");
+        log($"soak: {duration.TotalSeconds:0} s on {string.Join(", ", stores)}; seed {seed}");
         foreach (var store in stores)
         {
             var end = RunClock.Now + duration / stores.Count;
@@ -54,10 +54,10 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
 
     private async Task SoakAsync(string store, TimeSpan end)
     {
-        await using var cluster = await Cluster.StartAsync(store, Lease, nodes: 4);
+        await using var cluster = await Cluster.StartAsync(store, LeaseDuration, nodes: 4);
         var faults = FaultTable.All.Where(f => f.Stores.Contains(store)).SelectMany(f => Enumerable.Repeat(f, f.Weight)).ToArray();
-        var told = RunClock.Now;
-        var changesBefore = Changes;
+        var reportedAt = RunClock.Now;
+        var changesBefore = LeaderChanges;
         var wiped = false;
         Fault? fault = null;
         try
@@ -65,21 +65,21 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
             await cluster.CheckJobsAsync();
             while (RunClock.Now < end)
             {
-                cluster.Weigh();
+                cluster.RecordBaselineSizes();
                 fault = faults[_random.Next(faults.Length)];
-                var strike = await Strike.BeginAsync(cluster, fault, _random);
+                var injection = await FaultInjection.CreateAsync(cluster, fault, _random);
                 // The last node is never killed as the leader, so that it lives long enough to reveal resource leaks.
-                if (fault.EndsLeader && strike.Leader == cluster.Nodes[^1])
+                if (fault.KillsLeader && injection.Leader == cluster.Nodes[^1])
                     continue;
-                strike = await strike.RunToRestAsync();
-                wiped |= fault.Wipes;
-                Note(store, fault, strike);
-                Changes = changesBefore + cluster.Recording.Changes;
-                Tell(store, cluster.Recording);
-                if (RunClock.Now - told < BetweenLines)
+                injection = await injection.RunAndRestoreAsync();
+                wiped |= fault.LosesData;
+                RecordResult(store, fault, injection);
+                LeaderChanges = changesBefore + cluster.Recording.LeaderChanges;
+                ReportNew(store, cluster.Recording);
+                if (RunClock.Now - reportedAt < ProgressInterval)
                     continue;
-                told = RunClock.Now;
-                say($"  {store}: {(end - told).TotalSeconds:0} s left; {Strikes} faults, {Changes} leader changes, {_violations.Count} violations; last: {fault.Name}");
+                reportedAt = RunClock.Now;
+                log($"  {store}: {(end - reportedAt).TotalSeconds:0} s left; {Injections} faults, {LeaderChanges} leader changes, {_violations.Count} violations; last: {fault.Name}");
             }
 
             await cluster.CheckJobsAsync(wiped);
@@ -87,41 +87,41 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
         catch (Exception exception)
         {
             // Record any failure of the harness and continue with a new cluster.
-            cluster.Recording.Found(RunClock.Now, $"after '{fault?.Name}': {exception.Message}");
+            cluster.Recording.AddViolation(RunClock.Now, $"after '{fault?.Name}': {exception.Message}");
         }
 
         cluster.CheckGrowth();
-        Changes = changesBefore + cluster.Recording.Changes;
-        Answers += cluster.Recording.Samples;
+        LeaderChanges = changesBefore + cluster.Recording.LeaderChanges;
+        Samples += cluster.Recording.Samples;
         foreach (var (process, before, now) in cluster.Growth().Take(4))
             _growth.Add($"{store}: {process}: {before} → {now}");
-        Tell(store, cluster.Recording);
+        ReportNew(store, cluster.Recording);
     }
 
-    private void Tell(string store, Recording recording)
+    private void ReportNew(string store, Recording recording)
     {
-        Tell("VIOLATION", store, recording.Violations(), _violations);
-        Tell("TOO LATE", store, recording.Overdue, _overdue);
+        ReportNew("VIOLATION", store, recording.Violations(), _violations);
+        ReportNew("TOO LATE", store, recording.Overdue, _overdue);
     }
 
-    private void Tell(string what, string store, IReadOnlyList<string> found, List<string> told)
+    private void ReportNew(string label, string store, IReadOnlyList<string> found, List<string> reported)
     {
-        foreach (var line in found.Select(v => $"{store}: {v}").Where(v => !told.Contains(v)))
+        foreach (var line in found.Select(v => $"{store}: {v}").Where(v => !reported.Contains(v)))
         {
-            told.Add(line);
-            say($"  {what} {line}");
+            reported.Add(line);
+            log($"  {label} {line}");
         }
     }
 
-    private void Note(string store, Fault fault, Strike strike)
+    private void RecordResult(string store, Fault fault, FaultInjection injection)
     {
-        Strikes++;
-        if (!_figures.TryGetValue((store, fault.Name), out var figures))
-            _figures[(store, fault.Name)] = figures = new SoakFigures(store, fault);
-        figures.Strikes++;
-        if (strike.Gap is { } gap)
-            figures.Gaps.Add(gap.TotalMilliseconds);
-        if (strike.Recovery is { } recovery)
-            figures.Recoveries.Add(recovery.TotalMilliseconds);
+        Injections++;
+        if (!_statistics.TryGetValue((store, fault.Name), out var statistics))
+            _statistics[(store, fault.Name)] = statistics = new SoakStatistics(store, fault);
+        statistics.Injections++;
+        if (injection.Gap is { } gap)
+            statistics.Gaps.Add(gap.TotalMilliseconds);
+        if (injection.Recovery is { } recovery)
+            statistics.Recoveries.Add(recovery.TotalMilliseconds);
     }
 }

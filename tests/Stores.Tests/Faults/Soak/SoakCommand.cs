@@ -25,7 +25,7 @@ internal static class SoakCommand
             var value = i + 1 < arguments.Length ? arguments[i + 1] : string.Empty;
             switch (arguments[i])
             {
-                case "--store" when Soak.StoresHere.Contains(value):
+                case "--store" when Soak.AvailableStores.Contains(value):
                     store = arguments[++i];
                     break;
                 case "--seed" when int.TryParse(value, CultureInfo.InvariantCulture, out seed):
@@ -46,9 +46,9 @@ internal static class SoakCommand
             }
         }
 
-        var soak = new Soak(store is null ? Soak.StoresHere : [store], duration ?? TimeSpan.FromMinutes(1), seed, Console.WriteLine);
+        var soak = new Soak(store is null ? Soak.AvailableStores : [store], duration ?? TimeSpan.FromMinutes(1), seed, Console.WriteLine);
         await soak.RunAsync();
-        var written = SoakReport.Of(soak);
+        var written = SoakReport.Create(soak);
         Console.WriteLine();
         Console.WriteLine(written);
         await WriteAsync(report, written);

@@ -8,17 +8,17 @@ namespace AspireElection.Faults.Soaks;
 /// <summary>Formats the results of a soak test as Markdown.</summary>
 internal static class SoakReport
 {
-    public static string Of(Soak soak)
+    public static string Create(Soak soak)
     {
         var text = new StringBuilder();
         Line(text, $"# Soak test of {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC");
         Line(text, $"");
         Line(text, $"{soak.Duration.TotalSeconds:0} s on {string.Join(", ", soak.Stores)}, lease duration {StoreCluster.TimedLease.TotalSeconds:0.#} s, four workers, seed {soak.Seed}; {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
         Line(text, $"");
-        Line(text, $"- leader changes: {soak.Changes}");
-        Line(text, $"- faults: {soak.Strikes}");
-        Line(text, $"- status samples checked: {soak.Answers}");
-        Line(text, $"- scheduling delay caused by other load on the machine: {100 * Lateness.Share:0} % of the time");
+        Line(text, $"- leader changes: {soak.LeaderChanges}");
+        Line(text, $"- faults: {soak.Injections}");
+        Line(text, $"- status samples checked: {soak.Samples}");
+        Line(text, $"- scheduling delay caused by other load on the machine: {100 * SchedulingDelay.Share:0} % of the time");
         Line(text, $"- violations: {soak.Violations.Count}");
         foreach (var violation in soak.Violations)
             Line(text, $"  - {violation}");
@@ -28,10 +28,10 @@ internal static class SoakReport
         Line(text, $"");
         Line(text, $"| store | fault | count | no leader, median ms | worst ms | recovery, median ms | worst ms | bound ms |");
         Line(text, $"|---|---|---:|---:|---:|---:|---:|---:|");
-        foreach (var f in soak.Figures.OrderBy(f => f.Store).ThenByDescending(f => f.Strikes))
+        foreach (var f in soak.Statistics.OrderBy(f => f.Store).ThenByDescending(f => f.Injections))
         {
             var bound = f.Fault.BoundOn(f.Store, StoreCluster.TimedLease).TotalMilliseconds;
-            Line(text, $"| {f.Store} | {f.Fault.Name} | {f.Strikes} | {Median(f.Gaps)} | {Worst(f.Gaps)} | {Median(f.Recoveries)} | {Worst(f.Recoveries)} | {bound:0} |");
+            Line(text, $"| {f.Store} | {f.Fault.Name} | {f.Injections} | {Median(f.Gaps)} | {Worst(f.Gaps)} | {Median(f.Recoveries)} | {Worst(f.Recoveries)} | {bound:0} |");
         }
 
         Line(text, $"");

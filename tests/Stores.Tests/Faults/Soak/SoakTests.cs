@@ -1,9 +1,9 @@
-using AspireElection.Tests.Mistakes;
+using AspireElection.Tests.Mutants;
 
 namespace AspireElection.Faults.Soaks;
 
 /// <summary>The one-minute soak test that <c>./test all</c> runs.</summary>
-[Collection(FaultTestsAlone.Name)]
+[Collection(ExclusiveMachineCollection.Name)]
 public sealed class SoakTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(60);
@@ -11,12 +11,12 @@ public sealed class SoakTests(ITestOutputHelper output)
     [Fact, FullTier]
     public async Task A_minute_of_random_faults_causes_no_violation_and_misses_no_bound()
     {
-        var soak = new Soak(Soak.StoresHere, Duration, Environment.TickCount, output.WriteLine);
+        var soak = new Soak(Soak.AvailableStores, Duration, Environment.TickCount, output.WriteLine);
         await soak.RunAsync();
-        var report = SoakReport.Of(soak);
+        var report = SoakReport.Create(soak);
         output.WriteLine(report);
         await SoakCommand.WriteAsync(Path.Combine(SourceFolder.Root, "artifacts", "soak.md"), report);
         Assert.True(soak.Violations is [] && soak.Overdue is [], string.Join('\n', soak.Violations.Concat(soak.Overdue)));
-        Assert.True(soak.Changes >= 6, $"The leader changed only {soak.Changes} times.");
+        Assert.True(soak.LeaderChanges >= 6, $"The leader changed only {soak.LeaderChanges} times.");
     }
 }

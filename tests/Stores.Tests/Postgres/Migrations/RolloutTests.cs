@@ -33,32 +33,32 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
     public async Task The_leader_service_runs_through_an_update_a_failed_rollout_and_a_rollback_except_for_its_handovers()
     {
         await using var store = new PostgresStore(ConnectionString, Timing.BootClock.Instance);
-        var first = await ReadyAsync("v1", "first");
-        await WorksAsync("first");
+        var first = await StartAndWaitUntilReadyAsync("v1", "first");
+        await UntilWorkingAsync("first");
 
-        var update = await ReadyAsync("v2", "update");
-        await WorksAsync("first");
+        var update = await StartAndWaitUntilReadyAsync("v2", "update");
+        await UntilWorkingAsync("first");
         await StopAsync(first);
-        await WorksAsync("update");
+        await UntilWorkingAsync("update");
 
         var broken = Start("broken", "broken");
-        await PrintsAsync(broken, "the last attempt failed and will be retried");
-        await WorksAsync("update");
+        await UntilPrintedAsync(broken, "the last attempt failed and will be retried");
+        await UntilWorkingAsync("update");
         broken.Stop();
-        await broken.EndAsync();
+        await broken.WaitForExitAsync();
 
         var slow = Start("slow", "slow");
-        await Wait.UntilAsync(async () => await SleepersAsync() == 1, "the slow migration runs", _processes.Printed, Limit);
-        await WorksAsync("update");
+        await Wait.UntilAsync(async () => await CountSleepingSessionsAsync() == 1, "the slow migration runs", _processes.GetOutput, Limit);
+        await UntilWorkingAsync("update");
         slow.Stop();
-        await slow.EndAsync();
-        Assert.Equal(0, await SleepersAsync());
+        await slow.WaitForExitAsync();
+        Assert.Equal(0, await CountSleepingSessionsAsync());
         Assert.Equal("interrupted", (await MigrationsAsync()).LastRuns[^1].Outcome);
 
-        await ReadyAsync("v1", "rollback");
-        await WorksAsync("update");
+        await StartAndWaitUntilReadyAsync("v1", "rollback");
+        await UntilWorkingAsync("update");
         await StopAsync(update);
-        await WorksAsync("rollback");
+        await UntilWorkingAsync("rollback");
 
         // Each leader ran one instance of the service, and no instance wrote a row after its successor's first row.
         Assert.Equal("first update rollback", await QueryAsync("""
@@ -67,7 +67,7 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
             """));
         Assert.Equal(2L, await QueryAsync("SELECT count(*) FROM \"__EFMigrationsHistory\""));
         Assert.Equal("done", (await MigrationsAsync()).State);
-        Assert.DoesNotContain("Unhandled exception", _processes.Printed(), StringComparison.Ordinal);
+        Assert.DoesNotContain("Unhandled exception", _processes.GetOutput(), StringComparison.Ordinal);
 
         async Task<JobState> MigrationsAsync() => (await JobState.ReadAllAsync(store, "shop", default)).Single(job => job.Job == "migrations");
     }
@@ -75,32 +75,32 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
     private static async Task StopAsync(WorkerProcess process)
     {
         process.Stop();
-        Assert.Equal(0, await process.EndAsync());
+        Assert.Equal(0, await process.WaitForExitAsync());
     }
 
-    private async Task<WorkerProcess> ReadyAsync(string build, string node)
+    private async Task<WorkerProcess> StartAndWaitUntilReadyAsync(string build, string node)
     {
         var process = Start(build, node);
-        await PrintsAsync(process, "ready after");
+        await UntilPrintedAsync(process, "ready after");
         // Only a started host campaigns with its work and handles SIGTERM.
-        await PrintsAsync(process, "Application started");
+        await UntilPrintedAsync(process, "Application started");
         return process;
     }
 
-    private Task PrintsAsync(WorkerProcess process, string text) =>
-        Wait.UntilAsync(() => process.Output.Any(line => line.Contains(text, StringComparison.Ordinal)), text, _processes.Printed, Limit);
+    private Task UntilPrintedAsync(WorkerProcess process, string text) =>
+        Wait.UntilAsync(() => process.Output.Any(line => line.Contains(text, StringComparison.Ordinal)), text, _processes.GetOutput, Limit);
 
-    private async Task WorksAsync(string node)
+    private async Task UntilWorkingAsync(string node)
     {
         var before = await QueryAsync("SELECT coalesce(max(id), 0) FROM work");
-        await Wait.UntilAsync(async () => await QueryAsync($"SELECT count(*) > 0 FROM work WHERE id > {before} AND node = '{node}'") is true, $"{node} works", _processes.Printed, Limit);
+        await Wait.UntilAsync(async () => await QueryAsync($"SELECT count(*) > 0 FROM work WHERE id > {before} AND node = '{node}'") is true, $"{node} works", _processes.GetOutput, Limit);
     }
 
-    private async Task<long> SleepersAsync() => (long)(await QueryAsync("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))!;
+    private async Task<long> CountSleepingSessionsAsync() => (long)(await QueryAsync("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))!;
 
     private Task<object?> QueryAsync(string sql) => postgres.QueryAsync(sql, Database);
 
-    private WorkerProcess Start(string build, string node) => _processes.Own(new WorkerProcess(
+    private WorkerProcess Start(string build, string node) => _processes.Track(new WorkerProcess(
         new ProcessStartInfo("dotnet", [Deploy(build), "--Build", build, "--Node", node]) { WorkingDirectory = _builds.Path }, [$"ConnectionStrings__shop={ConnectionString}"]));
 
     /// <summary>
@@ -108,7 +108,7 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
     /// </summary>
     private string Deploy(string build)
     {
-        var original = Command.Built("RolloutApp");
+        var original = Command.AssemblyPath("RolloutApp");
         var copy = Path.Combine(_builds.Path, build, Path.GetFileName(original));
         if (File.Exists(copy))
             return copy;

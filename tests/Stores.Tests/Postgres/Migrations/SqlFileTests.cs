@@ -139,7 +139,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     public async Task Replicas_that_elect_in_a_missing_database_create_it_once_and_all_start()
     {
         var stores = Enumerable.Range(0, 3).Select(_ => new PostgresStore(ConnectionString, Timing.BootClock.Instance)).ToList();
-        var replicas = stores.ConvertAll(store => New(store, Prices));
+        var replicas = stores.ConvertAll(store => CreateReplica(store, Prices));
 
         await Task.WhenAll(replicas.Select(replica => replica.WaitForAsync()));
 
@@ -156,7 +156,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await MigrateAsync(Prices);
         await using var source = NpgsqlDataSource.Create(ConnectionString);
         await using var old = await Fencing.PostgresFencedTransaction.BeginAsync(source, new Term("shop", new CandidateId("old", "a"), 1), TimeSpan.FromMinutes(1));
-        await old.Connection.RunAsync([new(Raise), Sql.Of("INSERT INTO applied_migrations VALUES ('2.sql', $1, 1, 'old')", new SqlMigration("2.sql", Raise).Checksum)], default);
+        await old.Connection.RunAsync([new(Raise), Sql.Command("INSERT INTO applied_migrations VALUES ('2.sql', $1, 1, 'old')", new SqlMigration("2.sql", Raise).Checksum)], default);
 
         var migrating = MigrateAsync(Prices, Raise);
         await Wait.UntilAsync(async () => await QueryAsync("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted") is true, "the new replica waits for the old leader");
@@ -193,7 +193,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
 
     private async Task MigrateAsync(params string[] files)
     {
-        await using var replica = New(_store, files);
+        await using var replica = CreateReplica(_store, files);
         var waiting = replica.WaitForAsync();
         await Wait.UntilAsync(() => waiting.IsCompleted || replica.Log.Any(line => line.Contains("will be retried", StringComparison.Ordinal)), "the migrations end", within: TimeSpan.FromMinutes(1));
         Assert.True(waiting.IsCompletedSuccessfully, string.Join('\n', replica.Log));
@@ -201,14 +201,14 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
 
     private async Task<string> FailAsync(params string[] files)
     {
-        await using var replica = New(_store, files);
+        await using var replica = CreateReplica(_store, files);
         _ = replica.WaitForAsync();
         string? error = null;
         await Wait.UntilAsync(async () => (error = (await replica.StateAsync())?.LastError) is not null, "the migrations fail", within: TimeSpan.FromMinutes(1));
         return error!;
     }
 
-    private Replica New(IElectionStore store, params string[] files) => new("node", store, election =>
+    private Replica CreateReplica(IElectionStore store, params string[] files) => new("node", store, election =>
     {
         election.Services.AddSingleton(_ => NpgsqlDataSource.Create(_throughPooler ?? ConnectionString));
         election.AddSqlMigrations(_ => [.. files.Select((sql, index) => new SqlMigration($"{index + 1}.sql", sql))]);

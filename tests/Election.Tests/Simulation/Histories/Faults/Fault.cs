@@ -7,7 +7,7 @@ internal enum FaultKind
     Delay,
     LostRequests,
     LostReplies,
-    LostNews,
+    LostNotifications,
     Errors,
     Partition,
     PartitionOfRequests,
@@ -33,46 +33,46 @@ internal enum FaultKind
 /// <summary>A fault to inject, generated before the history starts.</summary>
 /// <param name="Kind">The kind of fault.</param>
 /// <param name="At">The start time, in ticks of true time.</param>
-/// <param name="Length">The duration in ticks, or 0 for an instantaneous fault.</param>
+/// <param name="Duration">The duration in ticks, or 0 for an instantaneous fault.</param>
 /// <param name="Nodes">A bit mask of the affected nodes.</param>
 /// <param name="Amount">A delay or clock step in ticks, a priority, or the index of an election.</param>
-/// <param name="Chance">The probability that a message is affected.</param>
-/// <param name="Keeps">
+/// <param name="Probability">The probability that a message is affected.</param>
+/// <param name="BuffersMessages">
 /// Whether a partition delivers the blocked messages when it heals instead of dropping them.
 /// </param>
 internal sealed record Fault(
-    FaultKind Kind, long At, long Length = 0, int Nodes = 0, long Amount = 0, double Chance = 0, bool Keeps = false)
+    FaultKind Kind, long At, long Duration = 0, int Nodes = 0, long Amount = 0, double Probability = 0, bool BuffersMessages = false)
 {
-    public long EndsAt => At + Length;
+    public long EndsAt => At + Duration;
 
     /// <summary>Whether this is an operator action rather than a failure.</summary>
-    public bool IsOrderly => Kind is FaultKind.Priority or FaultKind.Join or FaultKind.Leave or FaultKind.Resign or FaultKind.WallStep;
+    public bool IsBenign => Kind is FaultKind.Priority or FaultKind.Join or FaultKind.Leave or FaultKind.Resign or FaultKind.WallStep;
 
     /// <summary>Whether the fault affects the store's server rather than a node or a connection.</summary>
-    public bool IsOfStore => Kind is FaultKind.StoreHang or FaultKind.StoreRestart or FaultKind.StoreRestartEmpty or FaultKind.StoreWipe or FaultKind.EndSession or
+    public bool AffectsStore => Kind is FaultKind.StoreHang or FaultKind.StoreRestart or FaultKind.StoreRestartEmpty or FaultKind.StoreWipe or FaultKind.EndSession or
         FaultKind.SlowSession or FaultKind.RowLock;
 
-    public bool IsActing { get; private set; }
+    public bool IsActive { get; private set; }
 
     /// <summary>Actions that are deferred until the fault ends.</summary>
     public Action? AtEnd { get; set; }
 
-    public bool Hits(int node) => (Nodes >> node & 1) == 1;
+    public bool Affects(int node) => (Nodes >> node & 1) == 1;
 
-    public void Begin() => IsActing = true;
+    public void Start() => IsActive = true;
 
     public void End()
     {
-        IsActing = false;
-        var kept = AtEnd;
+        IsActive = false;
+        var callbacks = AtEnd;
         AtEnd = null;
-        kept?.Invoke();
+        callbacks?.Invoke();
     }
 
     /// <summary>Creates a copy without run-time state, for another run.</summary>
-    public Fault Fresh() => new(Kind, At, Length, Nodes, Amount, Chance, Keeps);
+    public Fault Copy() => new(Kind, At, Duration, Nodes, Amount, Probability, BuffersMessages);
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{At / 1e7:0.000}s {Kind}{(Length > 0 ? $" for {Length / 1e4:0}ms" : "")}{(Nodes != 0 ? $" nodes {Convert.ToString(Nodes, 2)}" : "")}{(Amount != 0 ? $" amount {Amount}" : "")}{(Chance > 0 ? $" chance {Chance:0.00}" : "")}{(Keeps ? " buffered" : "")}");
+        $"{At / 1e7:0.000}s {Kind}{(Duration > 0 ? $" for {Duration / 1e4:0}ms" : "")}{(Nodes != 0 ? $" nodes {Convert.ToString(Nodes, 2)}" : "")}{(Amount != 0 ? $" amount {Amount}" : "")}{(Probability > 0 ? $" chance {Probability:0.00}" : "")}{(BuffersMessages ? " buffered" : "")}");
 }

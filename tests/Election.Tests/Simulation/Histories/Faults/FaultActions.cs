@@ -3,12 +3,12 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// <summary>Applies each kind of fault to the simulation when it starts, and reverts it when it ends.</summary>
 internal static class FaultActions
 {
-    public static void Begin(History history, Fault fault)
+    public static void Start(History history, Fault fault)
     {
         switch (fault.Kind)
         {
             case FaultKind.StoreHang:
-                history.Server.Hang(fault.Length);
+                history.Server.Hang(fault.Duration);
                 break;
             case FaultKind.StoreRestart or FaultKind.StoreRestartEmpty:
                 if (history.Server.IsUp)
@@ -18,23 +18,23 @@ internal static class FaultActions
                 history.Server.Wipe();
                 break;
             case FaultKind.EndSession:
-                history.Server.EndHoldersSession();
+                history.Server.TerminateHolderSession();
                 break;
             case FaultKind.SlowSession:
-                history.Server.SlowSession(fault.Length);
+                history.Server.SlowSession(fault.Duration);
                 break;
             case FaultKind.RowLock:
                 history.Server.LockRow(history.Elections.ElementAt((int)fault.Amount));
                 break;
             case FaultKind.Resign:
-                foreach (var leader in history.Nodes.Where(n => n.Reign is not null))
+                foreach (var leader in history.Nodes.Where(n => n.CurrentPeriod is not null))
                     leader.Resign();
                 foreach (var side in history.Nodes.SelectMany(n => n.Sides).Where(s => s.Held is not null))
                     side.Resign();
                 break;
             default:
-                foreach (var node in history.Nodes.Where(n => fault.Hits(n.Index)))
-                    Begin(node, fault);
+                foreach (var node in history.Nodes.Where(n => fault.Affects(n.Index)))
+                    Start(node, fault);
                 break;
         }
     }
@@ -45,29 +45,29 @@ internal static class FaultActions
             history.Server.Start();
         if (fault.Kind == FaultKind.RowLock)
             history.Server.LockRow(null);
-        foreach (var node in history.Nodes.Where(n => fault.Hits(n.Index)))
+        foreach (var node in history.Nodes.Where(n => fault.Affects(n.Index)))
         {
             if (fault.Kind == FaultKind.Crash)
                 node.Start();
-            else if (IsOfConnection(fault.Kind))
+            else if (IsNetworkFault(fault.Kind))
             {
-                node.Connection?.Weather.End(fault, history.Time.Now);
-                node.RegisterConnection?.Weather.End(fault, history.Time.Now);
+                node.Connection?.Conditions.End(fault, history.Time.Now);
+                node.RegisterConnection?.Conditions.End(fault, history.Time.Now);
             }
         }
     }
 
     /// <summary>Applies the active network faults to the connections of a newly started process.</summary>
-    public static void Greet(History history, Node node)
+    public static void ApplyActiveFaults(History history, Node node)
     {
-        foreach (var fault in history.ActingFaults)
+        foreach (var fault in history.ActiveFaults)
         {
-            if (fault.Hits(node.Index) && IsOfConnection(fault.Kind))
-                Act(node, fault);
+            if (fault.Affects(node.Index) && IsNetworkFault(fault.Kind))
+                ApplyToConnections(node, fault);
         }
     }
 
-    private static void Begin(Node node, Fault fault)
+    private static void Start(Node node, Fault fault)
     {
         switch (fault.Kind)
         {
@@ -75,13 +75,13 @@ internal static class FaultActions
                 node.Connection?.Break();
                 break;
             case FaultKind.Pause:
-                node.Host?.Pause(fault.Length);
+                node.Host?.Pause(fault.Duration);
                 break;
             case FaultKind.Suspend:
-                node.Host?.Suspend(fault.Length);
+                node.Host?.Suspend(fault.Duration);
                 break;
             case FaultKind.WallStep:
-                node.StepWall(fault.Amount);
+                node.StepWallClock(fault.Amount);
                 break;
             case FaultKind.Crash:
                 node.Crash();
@@ -96,18 +96,18 @@ internal static class FaultActions
                 node.Leave();
                 break;
             default:
-                Act(node, fault);
+                ApplyToConnections(node, fault);
                 break;
         }
     }
 
-    private static void Act(Node node, Fault fault)
+    private static void ApplyToConnections(Node node, Fault fault)
     {
-        node.Connection?.Weather.Begin(fault);
+        node.Connection?.Conditions.Start(fault);
         if (fault.Kind is FaultKind.Delay or FaultKind.LostReplies)
-            node.RegisterConnection?.Weather.Begin(fault);
+            node.RegisterConnection?.Conditions.Start(fault);
     }
 
-    private static bool IsOfConnection(FaultKind kind) => kind is FaultKind.Delay or FaultKind.LostRequests or FaultKind.LostReplies
-        or FaultKind.LostNews or FaultKind.Errors or FaultKind.Partition or FaultKind.PartitionOfRequests or FaultKind.PartitionOfReplies;
+    private static bool IsNetworkFault(FaultKind kind) => kind is FaultKind.Delay or FaultKind.LostRequests or FaultKind.LostReplies
+        or FaultKind.LostNotifications or FaultKind.Errors or FaultKind.Partition or FaultKind.PartitionOfRequests or FaultKind.PartitionOfReplies;
 }

@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 internal enum StoreKind
 {
     /// <summary>Redis: a lease with an expiry.</summary>
-    Lease,
+    LeaseDuration,
 
     /// <summary>PostgreSQL: locks held by a session that the server ends after an idle timeout.</summary>
     Session,
@@ -21,9 +21,9 @@ internal enum StoreKind
 /// <summary>How the leader's work reacts to cancellation.</summary>
 internal enum WorkStyle
 {
-    StopsAtOnce,
+    StopsImmediately,
     DrainsSlowly,
-    IgnoresItsToken,
+    IgnoresCancellation,
     Throws,
 }
 
@@ -40,31 +40,31 @@ internal sealed record NodePlan(int Priority, double Rate, long Origin, long Wal
 internal sealed record Plan(
     ulong Seed,
     StoreKind Kind,
-    WorldMistake Mistake,
-    TimeSpan Lease,
+    WorldMutant Mutant,
+    TimeSpan LeaseDuration,
     TimeSpan? Margin,
     TimeSpan DrainLimit,
     double ServerRate,
-    long UsualDelay,
+    long BaseLatency,
     bool Shuffled,
-    bool WallsAgree,
+    bool WallClocksAgree,
     IReadOnlyList<NodePlan> Nodes,
     IReadOnlyList<Fault> Faults,
-    long QuietFrom)
+    long FaultsEndAt)
 {
     /// <summary>Whether the store client never times out a renewal, so that the core has to.</summary>
-    public bool StoreHasNoBounds { get; init; }
+    public bool StoreHasNoTimeouts { get; init; }
 
     /// <summary>Every node sets <see cref="ElectionOptions.FailoverOnDisconnect"/> to false.</summary>
     public bool WaitsForExpiry { get; init; }
 
     /// <summary>The number of additional elections in which each process participates.</summary>
-    public int Sides { get; init; }
+    public int SideElectionCount { get; init; }
 
     /// <summary>The time by which the election must have converged. The history ends then at the latest.</summary>
-    public long SettledBy => QuietFrom + 12 * Lease.Ticks + DrainLimit.Ticks * 2 + TimeSpan.FromSeconds(15).Ticks;
+    public long ConvergenceDeadline => FaultsEndAt + 12 * LeaseDuration.Ticks + DrainLimit.Ticks * 2 + TimeSpan.FromSeconds(15).Ticks;
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Kind}, seed {Seed}, lease {Lease.TotalMilliseconds} ms, {Nodes.Count} nodes, {Faults.Count} faults, {QuietFrom / Lease.Ticks} lease durations{(Mistake == WorldMistake.None ? "" : $", with {Mistake}")}");
+        $"{Kind}, seed {Seed}, lease {LeaseDuration.TotalMilliseconds} ms, {Nodes.Count} nodes, {Faults.Count} faults, {FaultsEndAt / LeaseDuration.Ticks} lease durations{(Mutant == WorldMutant.None ? "" : $", with {Mutant}")}");
 }

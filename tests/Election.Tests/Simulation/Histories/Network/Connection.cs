@@ -9,19 +9,19 @@ internal sealed class Connection
     private readonly History _history;
     private readonly Host _host;
     private readonly Server _server;
-    private readonly Weather _weather;
-    private readonly List<ICall> _unanswered = [];
-    private readonly Order _requests = new();
-    private readonly Order _replies = new();
-    private readonly Order _news = new();
-    private int _connects;
+    private readonly NetworkConditions _conditions;
+    private readonly List<ICall> _pendingCalls = [];
+    private readonly MessageOrder _requests = new();
+    private readonly MessageOrder _replies = new();
+    private readonly MessageOrder _notifications = new();
+    private int _connectAttempts;
 
-    public Connection(History history, Host host, Server server, Weather weather)
+    public Connection(History history, Host host, Server server, NetworkConditions conditions)
     {
         _history = history;
         _host = host;
         _server = server;
-        _weather = weather;
+        _conditions = conditions;
         ConnectedSince = history.Time.Now;
         if (server.IsUp)
             return;
@@ -31,9 +31,9 @@ internal sealed class Connection
 
     public Host Host => _host;
 
-    public Weather Weather => _weather;
+    public NetworkConditions Conditions => _conditions;
 
-    public WorldMistake Mistake => _history.Mistake;
+    public WorldMutant Mutant => _history.Mutant;
 
     /// <summary>Whether the client considers the connection open.</summary>
     public bool IsUp { get; private set; } = true;
@@ -48,33 +48,33 @@ internal sealed class Connection
     public int Epoch { get; private set; }
 
     /// <summary>Raised when the client notices that the connection broke.</summary>
-    public event Action? Broke;
+    public event Action? Disconnected;
 
     /// <summary>Raised when the client has reconnected.</summary>
-    public event Action? CameBack;
+    public event Action? Reconnected;
 
     /// <summary>Sends a request. The response may never arrive, so the caller must apply a timeout.</summary>
-    public Task<T> AskAsync<T>(string what, Func<T> atServer) => AskAsync<T>(what, answer => answer.Give(atServer()));
+    public Task<T> RequestAsync<T>(string operation, Func<T> atServer) => RequestAsync<T>(operation, responder => responder.Respond(atServer()));
 
     /// <summary>Sends a request to which the server may respond later. The caller must apply a timeout.</summary>
-    public Task<T> AskAsync<T>(string what, Action<IAnswer<T>> atServer)
+    public Task<T> RequestAsync<T>(string operation, Action<IResponder<T>> atServer)
     {
-        _history.Sent(_host.Node, what);
-        var call = new Call<T>(this, what, atServer);
+        _history.OnRequestSent(_host.Node, operation);
+        var call = new Call<T>(this, operation, atServer);
         if (!IsUp)
-            call.Fail($"no connection for {what}");
+            call.Fail($"no connection for {operation}");
         else
             call.Send();
-        return call.Answer;
+        return call.Response;
     }
 
     /// <summary>Pushes a notification from the server to the client.</summary>
-    public void Tell(Action news)
+    public void Notify(Action notification)
     {
-        var passage = _weather.Pass(Way.News);
-        if (passage.Lost || passage.Fails)
+        var transit = _conditions.NextTransit(MessageKind.Notification);
+        if (transit.Lost || transit.Fails)
             return;
-        Carry(passage, _news, new Delivery(this, Epoch, news));
+        Transmit(transit, _notifications, new Delivery(this, Epoch, notification));
     }
 
     /// <summary>Breaks the connection. The client notices after a delay and tries to reconnect.</summary>
@@ -83,12 +83,12 @@ internal sealed class Connection
         if (!_host.IsAlive || !IsConnected)
             return;
         IsConnected = false;
-        _server.Disconnected(this);
-        var passage = _weather.Pass(Way.News);
-        if (passage.Blocked is { } partition)
-            partition.AtEnd += () => Deliver(_history.Time.Now + passage.Delay, HearBreak);
+        _server.OnDisconnected(this);
+        var transit = _conditions.NextTransit(MessageKind.Notification);
+        if (transit.BlockedBy is { } partition)
+            partition.AtEnd += () => Deliver(_history.Time.Now + transit.Delay, OnDisconnected);
         else
-            Deliver(_history.Time.Now + passage.Delay, HearBreak);
+            Deliver(_history.Time.Now + transit.Delay, OnDisconnected);
     }
 
     /// <summary>
@@ -99,46 +99,46 @@ internal sealed class Connection
     {
         if (!IsConnected)
             return;
-        var passage = _weather.Pass(Way.Request);
-        if (passage.Blocked is { } partition)
+        var transit = _conditions.NextTransit(MessageKind.Request);
+        if (transit.BlockedBy is { } partition)
             partition.AtEnd += Closed;
         else
-            _history.Time.After(passage.Delay, Closed);
+            _history.Time.After(transit.Delay, Closed);
 
         void Closed()
         {
             IsConnected = false;
-            _server.Disconnected(this);
+            _server.OnDisconnected(this);
         }
     }
 
-    private void HearBreak()
+    private void OnDisconnected()
     {
         IsUp = false;
-        foreach (var call in _unanswered.ToArray())
+        foreach (var call in _pendingCalls.ToArray())
             call.Fail("the connection broke");
-        _unanswered.Clear();
-        Broke?.Invoke();
-        _connects = 0;
+        _pendingCalls.Clear();
+        Disconnected?.Invoke();
+        _connectAttempts = 0;
         TryConnect();
     }
 
     private void TryConnect()
     {
-        var passage = _weather.Pass(Way.Request);
-        var pause = Math.Min(20_000L << Math.Min(_connects++, 6), 5_000_000) + passage.Delay;
+        var transit = _conditions.NextTransit(MessageKind.Request);
+        var pause = Math.Min(20_000L << Math.Min(_connectAttempts++, 6), 5_000_000) + transit.Delay;
         _history.Time.After(pause, () =>
         {
             if (!_host.IsAlive)
                 return;
-            if (!_server.IsUp || passage.Blocked is { IsActing: true } || passage.Lost || passage.Fails)
+            if (!_server.IsUp || transit.BlockedBy is { IsActive: true } || transit.Lost || transit.Fails)
                 TryConnect();
             else
-                Deliver(_history.Time.Now + passage.Delay, HearConnected);
+                Deliver(_history.Time.Now + transit.Delay, OnConnected);
         });
     }
 
-    private void HearConnected()
+    private void OnConnected()
     {
         // The server may have stopped while the handshake was in flight, and nothing would ever report that connection
         // as broken.
@@ -151,112 +151,112 @@ internal sealed class Connection
         Epoch++;
         IsUp = IsConnected = true;
         ConnectedSince = _history.Time.Now;
-        CameBack?.Invoke();
+        Reconnected?.Invoke();
     }
 
     private bool IsCurrent(int epoch) => IsConnected && epoch == Epoch;
 
-    private void Deliver(long at, Action deed) => _history.Time.At(at, new Delivery(this, -1, deed));
+    private void Deliver(long at, Action action) => _history.Time.At(at, new Delivery(this, -1, action));
 
     /// <summary>Delivers a message. A partition either buffers it until it heals or drops it.</summary>
-    private void Carry(Passage passage, Order order, Occurrence message)
+    private void Transmit(Transit transit, MessageOrder order, ScheduledEvent message)
     {
-        var at = _history.Time.Now + passage.Delay;
-        if (passage.Blocked is { } partition)
+        var at = _history.Time.Now + transit.Delay;
+        if (transit.BlockedBy is { } partition)
         {
             // TCP retransmits the message when the partition heals.
-            if (partition.Keeps || _weather.Resends)
-                partition.AtEnd += () => _history.Time.After(passage.Delay, message.Happen);
+            if (partition.BuffersMessages || _conditions.Retransmits)
+                partition.AtEnd += () => _history.Time.After(transit.Delay, message.Fire);
             return;
         }
 
-        if (!passage.Overtakes)
+        if (!transit.IsReordered)
             order.Last = at = Math.Max(at, order.Last + 1);
         _history.Time.At(at, message);
     }
 
     /// <summary>Tracks the arrival time of the last in-order message.</summary>
-    private sealed class Order
+    private sealed class MessageOrder
     {
         public long Last { get; set; }
     }
 
     private interface ICall
     {
-        void Fail(string why);
+        void Fail(string reason);
     }
 
-    private sealed class Call<T>(Connection connection, string what, Action<IAnswer<T>> atServer) : Occurrence, ICall, IAnswer<T>
+    private sealed class Call<T>(Connection connection, string operation, Action<IResponder<T>> atServer) : ScheduledEvent, ICall, IResponder<T>
     {
-        private readonly TaskCompletionSource<T> _answer = new();
+        private readonly TaskCompletionSource<T> _response = new();
         private readonly int _epoch = connection.Epoch;
 
-        public Task<T> Answer => _answer.Task;
+        public Task<T> Response => _response.Task;
 
         public void Send()
         {
-            var passage = connection._weather.Pass(Way.Request);
-            connection._unanswered.Add(this);
-            if (passage.Fails)
-                connection.Deliver(connection._history.Time.Now + passage.Delay, () => Fail($"{what} was refused"));
-            else if (!passage.Lost)
-                connection.Carry(passage, connection._requests, this);
+            var transit = connection._conditions.NextTransit(MessageKind.Request);
+            connection._pendingCalls.Add(this);
+            if (transit.Fails)
+                connection.Deliver(connection._history.Time.Now + transit.Delay, () => Fail($"{operation} was refused"));
+            else if (!transit.Lost)
+                connection.Transmit(transit, connection._requests, this);
         }
 
         /// <summary>Handles the arrival of the request at the server.</summary>
-        public override void Happen() => connection._server.Serve(() =>
+        public override void Fire() => connection._server.Serve(() =>
         {
             if (!connection.IsCurrent(_epoch))
                 return;
-            connection._history.Served(connection._host.Node, what);
+            connection._history.OnRequestServed(connection._host.Node, operation);
             try
             {
                 atServer(this);
             }
             catch (Exception exception) when (exception is StoreUnavailableException or StaleTermException)
             {
-                Refuse(exception);
+                Reject(exception);
             }
         });
 
-        public void Give(T answer) => Reply(new Delivery(connection, _epoch, () => Settle(s => s.TrySetResult(answer))));
+        public void Respond(T response) => Reply(new Delivery(connection, _epoch, () => Complete(s => s.TrySetResult(response))));
 
-        public void Refuse(Exception exception) => Reply(new Delivery(connection, _epoch, () => Settle(s => s.TrySetException(exception))));
+        public void Reject(Exception exception) => Reply(new Delivery(connection, _epoch, () => Complete(s => s.TrySetException(exception))));
 
-        public void Fail(string why) => Settle(s => s.TrySetException(new StoreUnavailableException(why)));
+        public void Fail(string reason) => Complete(s => s.TrySetException(new StoreUnavailableException(reason)));
 
         private void Reply(Delivery reply)
         {
-            var passage = connection._weather.Pass(Way.Reply);
-            if (passage.Fails)
-                connection.Deliver(connection._history.Time.Now + passage.Delay, () => Fail($"the reply to {what} was lost"));
-            else if (!passage.Lost)
-                connection.Carry(passage, connection._replies, reply);
+            var transit = connection._conditions.NextTransit(MessageKind.Reply);
+            if (transit.Fails)
+                connection.Deliver(connection._history.Time.Now + transit.Delay, () => Fail($"the reply to {operation} was lost"));
+            else if (!transit.Lost)
+                connection.Transmit(transit, connection._replies, reply);
         }
 
-        private void Settle(Action<TaskCompletionSource<T>> settle)
+        private void Complete(Action<TaskCompletionSource<T>> complete)
         {
-            connection._unanswered.Remove(this);
-            settle(_answer);
+            connection._pendingCalls.Remove(this);
+            complete(_response);
         }
     }
 
     /// <summary>A message that is delivered to the client as soon as its process is running.</summary>
-    private sealed class Delivery(Connection connection, int epoch, Action deed) : Occurrence
+    private sealed class Delivery(Connection connection, int epoch, Action action) : ScheduledEvent
     {
-        public override void Happen()
+        public override void Fire()
         {
             if ((epoch >= 0 && !connection.IsCurrent(epoch)) || connection.Host.Defer(this))
                 return;
-            connection.Host.Run(deed);
+            connection.Host.Run(action);
         }
     }
 }
 
 /// <summary>Lets a server respond to a request or reject it.</summary>
-internal interface IAnswer<T>
+internal interface IResponder<T>
 {
-    void Give(T answer);
+    void Respond(T response);
 
-    void Refuse(Exception exception);
+    void Reject(Exception exception);
 }

@@ -5,7 +5,7 @@ internal abstract class Server(History history, double rate)
 {
     private static readonly long s_epoch = (new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) - DateTimeOffset.UnixEpoch).Ticks / 10;
 
-    private readonly Queue<Action> _hanging = new();
+    private readonly Queue<Action> _queuedRequests = new();
     private long _hangsUntil;
 
     public bool IsUp { get; private set; } = true;
@@ -24,7 +24,7 @@ internal abstract class Server(History history, double rate)
     /// Returns how long the term's lease lasts without a renewal, in true time. Returns null if the term does not hold
     /// the lease or the server does not expire leases.
     /// </summary>
-    public virtual long? LeaseLeft(Term term) => null;
+    public virtual long? RemainingLease(Term term) => null;
 
     /// <summary>Converts a duration on the server's clock to true time.</summary>
     protected long InTrueTime(long ticks) => (long)(ticks / rate);
@@ -35,7 +35,7 @@ internal abstract class Server(History history, double rate)
         if (!IsUp)
             return;
         if (history.Time.Now < _hangsUntil)
-            _hanging.Enqueue(request);
+            _queuedRequests.Enqueue(request);
         else
             request();
     }
@@ -46,7 +46,7 @@ internal abstract class Server(History history, double rate)
         _hangsUntil = Math.Max(_hangsUntil, history.Time.Now + ticks);
         history.Time.At(_hangsUntil, () =>
         {
-            while (history.Time.Now >= _hangsUntil && _hanging.TryDequeue(out var request))
+            while (history.Time.Now >= _hangsUntil && _queuedRequests.TryDequeue(out var request))
                 request();
         });
     }
@@ -54,15 +54,15 @@ internal abstract class Server(History history, double rate)
     public void Stop(bool losesData)
     {
         IsUp = false;
-        _hanging.Clear();
-        Stopped(losesData);
+        _queuedRequests.Clear();
+        OnStopped(losesData);
         history.BreakAllConnections();
     }
 
     public void Start()
     {
         IsUp = true;
-        Started();
+        OnStarted();
     }
 
     /// <summary>Deletes all data without breaking any connection.</summary>
@@ -72,7 +72,7 @@ internal abstract class Server(History history, double rate)
     /// Terminates the lease holder's session, as an administrator would. Returns false if there is no session to
     /// terminate.
     /// </summary>
-    public virtual bool EndHoldersSession() => false;
+    public virtual bool TerminateHolderSession() => false;
 
     /// <summary>Slows down the statements of one shared session for the given duration.</summary>
     public virtual void SlowSession(long ticks)
@@ -85,19 +85,19 @@ internal abstract class Server(History history, double rate)
     }
 
     /// <summary>Called when the server notices that a connection has closed.</summary>
-    public abstract void Disconnected(Connection connection);
+    public abstract void OnDisconnected(Connection connection);
 
     /// <summary>Creates the store client for one process.</summary>
-    public abstract IElectionStore NewClient(Connection connection);
+    public abstract IElectionStore CreateClient(Connection connection);
 
-    protected abstract void Stopped(bool losesData);
+    protected abstract void OnStopped(bool losesData);
 
-    protected virtual void Started()
+    protected virtual void OnStarted()
     {
     }
 
     /// <summary>
     /// Schedules an action by the server's clock. If the server hangs at that time, the action is deferred.
     /// </summary>
-    protected void AtServerTime(long at, Action deed) => history.Time.At((long)(at / rate) + 1, () => Serve(deed));
+    protected void AtServerTime(long at, Action action) => history.Time.At((long)(at / rate) + 1, () => Serve(action));
 }

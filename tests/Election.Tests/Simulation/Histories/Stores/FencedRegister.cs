@@ -9,18 +9,18 @@ internal sealed class FencedRegister(History history) : Server(history, 1)
     private CandidateId _holder;
 
     /// <summary>Raised for each accepted write, for the checkers.</summary>
-    public event Action<Term, string>? Took;
+    public event Action<Term, string>? Accepted;
 
-    public bool Write(Term term, string what)
+    public bool Write(Term term, string operation)
     {
-        if (History.Mistake != WorldMistake.RegisterComparesNoToken &&
+        if (History.Mutant != WorldMutant.RegisterComparesNoToken &&
             (term.Token < _token || (term.Token == _token && term.Candidate != _holder)))
         {
             throw new StaleTermException(term);
         }
 
         (_token, _holder) = (term.Token, term.Candidate);
-        Took?.Invoke(term, what);
+        Accepted?.Invoke(term, operation);
         return true;
     }
 
@@ -28,13 +28,13 @@ internal sealed class FencedRegister(History history) : Server(history, 1)
     {
     }
 
-    public override void Disconnected(Connection connection)
+    public override void OnDisconnected(Connection connection)
     {
     }
 
-    public override IElectionStore NewClient(Connection connection) => throw new NotSupportedException("The register is not an election store.");
+    public override IElectionStore CreateClient(Connection connection) => throw new NotSupportedException("The register is not an election store.");
 
-    protected override void Stopped(bool losesData)
+    protected override void OnStopped(bool losesData)
     {
     }
 }

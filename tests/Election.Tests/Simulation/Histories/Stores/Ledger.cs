@@ -14,15 +14,15 @@ internal sealed class Ledger(History history)
 
     public bool Write(Term term, string key, string value)
     {
-        if (!Pass(term.Token, term.Candidate.ToString()))
+        if (!TryAdvanceFence(term.Token, term.Candidate.ToString()))
             throw new StaleTermException(term);
         _values[key] = value;
-        history.Recorded(term, key, value);
+        history.OnLedgerWrite(term, key, value);
         return true;
     }
 
     /// <summary>Advances the fence to the given term. Returns false if the term is stale.</summary>
-    public bool Pass(long token, string holder)
+    public bool TryAdvanceFence(long token, string holder)
     {
         if (token < Token || (token == Token && holder != Holder))
             return false;

@@ -5,7 +5,7 @@ internal sealed class MemberRows
 {
     private readonly List<Member> _rows = [];
 
-    public IReadOnlyList<Member> Beat(Member self, DateTimeOffset now)
+    public IReadOnlyList<Member> Heartbeat(Member self, DateTimeOffset now)
     {
         var before = _rows.FindIndex(m => m.Id == self.Id);
         var joined = before < 0 ? now : _rows[before].Joined;

@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal abstract class StoreClient(Connection connection, Func<MemberRows> members, Func<Ledger> ledger, Func<DateTimeOffset> serverTime) : IElectionStore
 {
-    protected static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     public abstract string Kind { get; }
 
@@ -22,22 +22,22 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
     public abstract IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken);
 
     public virtual async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
-        await AskAsync("heartbeat", () => members().Beat(self, serverTime()), LongestWait, cancellationToken);
+        await RequestAsync("heartbeat", () => members().Heartbeat(self, serverTime()), RequestTimeout, cancellationToken);
 
     public virtual async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
-        await AskAsync("list", () => members().List(), LongestWait, cancellationToken);
+        await RequestAsync("list", () => members().List(), RequestTimeout, cancellationToken);
 
     public virtual async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        await AskAsync("leave", () => members().Remove(id), LongestWait, cancellationToken);
+        await RequestAsync("leave", () => members().Remove(id), RequestTimeout, cancellationToken);
 
     public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
         throw new NotSupportedException("The simulation never removes members.");
 
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
-        await AskAsync("read", () => ledger().Read(prefix), LongestWait, cancellationToken);
+        await RequestAsync("read", () => ledger().Read(prefix), RequestTimeout, cancellationToken);
 
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        await AskAsync("write", () => ledger().Write(term, key, value), LongestWait, cancellationToken);
+        await RequestAsync("write", () => ledger().Write(term, key, value), RequestTimeout, cancellationToken);
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
         throw new NotSupportedException("The simulation never appends to a log.");
@@ -48,42 +48,42 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>
-    /// Sends a request and waits at most <paramref name="bound"/>. A response that arrives later is passed to
-    /// <paramref name="late"/>.
+    /// Sends a request and waits at most <paramref name="timeout"/>. A response that arrives later is passed to
+    /// <paramref name="onLateResponse"/>.
     /// </summary>
-    protected Task<T> AskAsync<T>(
-        string what, Func<T> atServer, TimeSpan bound, CancellationToken cancellationToken, Action<T>? late = null) =>
-        AskAsync<T>(what, answer => answer.Give(atServer()), bound, cancellationToken, late);
+    protected Task<T> RequestAsync<T>(
+        string operation, Func<T> atServer, TimeSpan timeout, CancellationToken cancellationToken, Action<T>? onLateResponse = null) =>
+        RequestAsync<T>(operation, responder => responder.Respond(atServer()), timeout, cancellationToken, onLateResponse);
 
     /// <summary>
-    /// Sends a request to which the server may respond later, and waits at most <paramref name="bound"/>.
+    /// Sends a request to which the server may respond later, and waits at most <paramref name="timeout"/>.
     /// </summary>
-    protected async Task<T> AskAsync<T>(
-        string what, Action<IAnswer<T>> atServer, TimeSpan bound, CancellationToken cancellationToken, Action<T>? late = null)
+    protected async Task<T> RequestAsync<T>(
+        string operation, Action<IResponder<T>> atServer, TimeSpan timeout, CancellationToken cancellationToken, Action<T>? onLateResponse = null)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var unanswered = connection.AskAsync<T>(what, atServer);
+        var response = connection.RequestAsync<T>(operation, atServer);
         try
         {
-            return await unanswered.WaitAsync(bound, Clock, cancellationToken);
+            return await response.WaitAsync(timeout, Clock, cancellationToken);
         }
         catch (TimeoutException)
         {
-            throw new StoreUnavailableException($"{what} timed out after {bound.TotalMilliseconds} ms");
+            throw new StoreUnavailableException($"{operation} timed out after {timeout.TotalMilliseconds} ms");
         }
         finally
         {
-            if (!unanswered.IsCompleted)
-                _ = LateAsync(unanswered, late);
+            if (!response.IsCompleted)
+                _ = ObserveLateResponseAsync(response, onLateResponse);
         }
     }
 
-    private static async Task LateAsync<T>(Task<T> answer, Action<T>? late)
+    private static async Task ObserveLateResponseAsync<T>(Task<T> response, Action<T>? onLateResponse)
     {
         try
         {
-            var result = await answer;
-            late?.Invoke(result);
+            var result = await response;
+            onLateResponse?.Invoke(result);
         }
         catch (StoreUnavailableException)
         {

@@ -8,31 +8,31 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal sealed class HistoryLog(TrueTime time)
 {
-    private const int Kept = 400;
+    private const int Capacity = 400;
 
-    private readonly Entry[] _last = new Entry[Kept];
+    private readonly Entry[] _last = new Entry[Capacity];
     private long _count;
 
     /// <summary>An order-dependent hash of all entries so far.</summary>
     public ulong Hash { get; private set; } = 14695981039346656037;
 
     /// <summary>Adds a step of a host to the hash without logging it.</summary>
-    public void Ran(int node) => Mix((ulong)time.Now * 31 + (ulong)node);
+    public void OnStep(int node) => Mix((ulong)time.Now * 31 + (ulong)node);
 
-    public void Sent(int node, string what) => Add(new Entry(time.Now, node, "sends", what));
+    public void OnRequestSent(int node, string text) => Add(new Entry(time.Now, node, "sends", text));
 
-    public void Served(int node, string what) => Add(new Entry(time.Now, node, "is served:", what));
+    public void OnRequestServed(int node, string text) => Add(new Entry(time.Now, node, "is served:", text));
 
-    public void Note(string what) => Add(new Entry(time.Now, -1, string.Empty, what));
+    public void Note(string text) => Add(new Entry(time.Now, -1, string.Empty, text));
 
     public IReadOnlyList<string> Lines()
     {
         var lines = new List<string>();
-        for (var i = Math.Max(0, _count - Kept); i < _count; i++)
+        for (var i = Math.Max(0, _count - Capacity); i < _count; i++)
         {
-            var entry = _last[i % Kept];
-            var who = entry.Node < 0 ? string.Empty : $"node {entry.Node} {entry.Verb} ";
-            lines.Add(string.Create(CultureInfo.InvariantCulture, $"{entry.At / 1e4,12:0.000} ms  {who}{entry.What}"));
+            var entry = _last[i % Capacity];
+            var prefix = entry.Node < 0 ? string.Empty : $"node {entry.Node} {entry.Verb} ";
+            lines.Add(string.Create(CultureInfo.InvariantCulture, $"{entry.At / 1e4,12:0.000} ms  {prefix}{entry.Text}"));
         }
 
         return lines;
@@ -40,14 +40,14 @@ internal sealed class HistoryLog(TrueTime time)
 
     private void Add(Entry entry)
     {
-        _last[_count++ % Kept] = entry;
+        _last[_count++ % Capacity] = entry;
         Mix((ulong)entry.At);
         Mix((ulong)entry.Node);
-        foreach (var letter in entry.What)
-            Mix(letter);
+        foreach (var character in entry.Text)
+            Mix(character);
     }
 
     private void Mix(ulong value) => Hash = (Hash ^ value) * 1099511628211;
 
-    private readonly record struct Entry(long At, int Node, string Verb, string What);
+    private readonly record struct Entry(long At, int Node, string Verb, string Text);
 }

@@ -8,22 +8,22 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal sealed class Host : SynchronizationContext, ISimulatedContext
 {
-    private const int LatestTimer = 10_000;
+    private const int MaxTimerJitter = 10_000;
 
     private readonly History _history;
-    private readonly Dice _dice;
-    private readonly List<Ready> _ready = [];
-    private readonly List<Occurrence> _deferred = [];
+    private readonly SeededRandom _random;
+    private readonly List<WorkItem> _ready = [];
+    private readonly List<ScheduledEvent> _deferred = [];
     private readonly bool _shuffled;
     private int _head;
     private long _pausedUntil;
     private long _suspendedAt = -1;
     private long _suspendedFor;
 
-    public Host(History history, int node, NodePlan plan, Plan all, Dice dice)
+    public Host(History history, int node, NodePlan plan, Plan all, SeededRandom random)
     {
         _history = history;
-        _dice = dice;
+        _random = random;
         _shuffled = all.Shuffled;
         Node = node;
         Clock = new NodeClock(history.Time, this, plan, all);
@@ -40,22 +40,22 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
 
     public bool IsPaused => _history.Time.Now < _pausedUntil;
 
-    public bool Runs => IsAlive && !IsPaused;
+    public bool IsRunning => IsAlive && !IsPaused;
 
     /// <summary>When the process last resumed from a pause, in true time.</summary>
-    public long RunsSince { get; private set; }
+    public long RunningSince { get; private set; }
 
-    public bool HasReady => Runs && _head < _ready.Count;
+    public bool HasReadyWork => IsRunning && _head < _ready.Count;
 
     /// <summary>The total true time for which the host has been suspended.</summary>
     public long SuspendedFor => _suspendedAt < 0 ? _suspendedFor : _suspendedFor + _history.Time.Now - _suspendedAt;
 
     public override void Post(SendOrPostCallback d, object? state)
     {
-        if (Environment.CurrentManagedThreadId != _history.Thread)
-            _history.Escaped(Environment.StackTrace);
+        if (Environment.CurrentManagedThreadId != _history.ThreadId)
+            _history.FailOnThreadEscape(Environment.StackTrace);
         else if (IsAlive)
-            _ready.Add(new Ready(d, state));
+            _ready.Add(new WorkItem(d, state));
     }
 
     public override void Send(SendOrPostCallback d, object? state) => throw new NotSupportedException("Blocking calls are not allowed in the simulation.");
@@ -67,7 +67,7 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
     {
         if (_shuffled && _ready.Count - _head > 1)
         {
-            var other = _head + _dice.Next(_ready.Count - _head);
+            var other = _head + _random.Next(_ready.Count - _head);
             (_ready[_head], _ready[other]) = (_ready[other], _ready[_head]);
         }
 
@@ -89,22 +89,22 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
         callback(state);
     }
 
-    public void Run(Action deed)
+    public void Run(Action action)
     {
         SetSynchronizationContext(this);
-        deed();
+        action();
     }
 
     /// <summary>
     /// Defers an event until the host resumes, or drops it if the host has crashed. Returns false if the host is
     /// running.
     /// </summary>
-    public bool Defer(Occurrence occurrence)
+    public bool Defer(ScheduledEvent scheduledEvent)
     {
-        if (Runs)
+        if (IsRunning)
             return false;
         if (IsAlive)
-            _deferred.Add(occurrence);
+            _deferred.Add(scheduledEvent);
         return true;
     }
 
@@ -129,19 +129,19 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
         _deferred.Clear();
     }
 
-    public long TimerLateness() => 300 + _dice.Next(LatestTimer);
+    public long NextTimerDelay() => 300 + _random.Next(MaxTimerJitter);
 
     private void StopUntil(long end)
     {
         _pausedUntil = Math.Max(_pausedUntil, end);
-        _history.Time.At(_pausedUntil, GoOn);
+        _history.Time.At(_pausedUntil, Resume);
     }
 
-    private void GoOn()
+    private void Resume()
     {
-        if (!Runs || RunsSince == _history.Time.Now)
+        if (!IsRunning || RunningSince == _history.Time.Now)
             return;
-        RunsSince = _history.Time.Now;
+        RunningSince = _history.Time.Now;
         if (_suspendedAt >= 0)
         {
             _suspendedFor += _history.Time.Now - _suspendedAt;
@@ -150,9 +150,9 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
 
         var late = _deferred.ToArray();
         _deferred.Clear();
-        foreach (var occurrence in late)
-            _history.Time.At(_history.Time.Now, occurrence);
+        foreach (var scheduledEvent in late)
+            _history.Time.At(_history.Time.Now, scheduledEvent);
     }
 
-    private readonly record struct Ready(SendOrPostCallback Callback, object? State);
+    private readonly record struct WorkItem(SendOrPostCallback Callback, object? State);
 }

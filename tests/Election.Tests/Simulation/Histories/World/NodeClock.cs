@@ -21,14 +21,14 @@ internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan pl
         if (_readAt != time.Now)
         {
             _readAt = time.Now;
-            var passed = plan.Mistake == WorldMistake.ClockStandsStillInASuspend ? time.Now - host.SuspendedFor : time.Now;
+            var passed = plan.Mutant == WorldMutant.ClockStopsDuringSuspend ? time.Now - host.SuspendedFor : time.Now;
             _read = node.Origin + (long)(passed * node.Rate);
         }
 
         return _read;
     }
 
-    public override DateTimeOffset GetUtcNow() => s_epoch.AddTicks((long)(time.Now * (plan.WallsAgree ? 1 : node.Rate))) + WallOffset;
+    public override DateTimeOffset GetUtcNow() => s_epoch.AddTicks((long)(time.Now * (plan.WallClocksAgree ? 1 : node.Rate))) + WallOffset;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
@@ -47,15 +47,15 @@ internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan pl
     {
         var whole = dueTime.Ticks - dueTime.Ticks % TimeSpan.TicksPerMillisecond;
         timer.SuspendedBefore = host.SuspendedFor;
-        timer.Wanted = time.Now + InTrueTime(whole) + host.TimerLateness();
-        time.At(timer.Wanted, timer);
+        timer.DueAt = time.Now + InTrueTime(whole) + host.NextTimerDelay();
+        time.At(timer.DueAt, timer);
     }
 
-    private sealed class NodeTimer(NodeClock clock, TimerCallback callback, object? state) : Occurrence, ITimer
+    private sealed class NodeTimer(NodeClock clock, TimerCallback callback, object? state) : ScheduledEvent, ITimer
     {
         public long SuspendedBefore { get; set; }
 
-        public long Wanted { get; set; }
+        public long DueAt { get; set; }
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
@@ -67,7 +67,7 @@ internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan pl
             return true;
         }
 
-        public override void Happen()
+        public override void Fire()
         {
             var host = clock.Host;
             if (host.Defer(this))
@@ -76,7 +76,7 @@ internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan pl
             if (slept > 0)
             {
                 SuspendedBefore += slept;
-                clock.Time.At(Wanted += slept, this);
+                clock.Time.At(DueAt += slept, this);
                 return;
             }
 

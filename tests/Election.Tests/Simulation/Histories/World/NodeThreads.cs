@@ -13,22 +13,22 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
     /// <summary>
     /// Sleeps in short intervals, as the real thread does, because timers do not advance during a suspend.
     /// </summary>
-    public override void WatchDeadline(IDeadline deadline, TimeSpan slice)
+    public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval)
     {
         ITimer? timer = null;
-        timer = host.Clock.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Look();
+        timer = host.Clock.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        Check();
 
-        void Look()
+        void Check()
         {
-            var until = deadline.EndDueAt;
+            var until = deadline.ExpiresAt;
             if (until == long.MinValue)
                 return;
             var left = host.Clock.Until(until);
             if (left <= TimeSpan.Zero)
-                deadline.EndOnTime();
+                deadline.Expire();
             else
-                timer!.Change(left < slice ? left.ForTimer() : slice, Timeout.InfiniteTimeSpan);
+                timer!.Change(left < checkInterval ? left.ForTimer() : checkInterval, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -41,11 +41,11 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
         host.Post(static queue => CancelNext((Queue<CancellationTokenSource>)queue!), _cancelling);
     }
 
-    public override ConfiguredTaskAwaitable OffTheCallerAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    public override ConfiguredTaskAwaitable YieldAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-    public override async Task<T> Follow<T>(Task<T> task) => await task;
+    public override async Task<T> Track<T>(Task<T> task) => await task;
 
-    public override async Task Follow(Task task) => await task;
+    public override async Task Track(Task task) => await task;
 
     public override async Task Start(Func<Task> work)
     {

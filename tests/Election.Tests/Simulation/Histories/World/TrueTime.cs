@@ -6,24 +6,24 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal sealed class TrueTime
 {
-    private readonly PriorityQueue<Occurrence, (long Due, long Order)> _due = new(256);
+    private readonly PriorityQueue<ScheduledEvent, (long Due, long Order)> _due = new(256);
     private long _order;
 
     public long Now { get; private set; }
 
-    public void At(long due, Occurrence occurrence)
+    public void At(long due, ScheduledEvent scheduledEvent)
     {
-        occurrence.Due = due < Now ? Now : due;
-        occurrence.Order = ++_order;
-        _due.Enqueue(occurrence, (occurrence.Due, occurrence.Order));
+        scheduledEvent.Due = due < Now ? Now : due;
+        scheduledEvent.Order = ++_order;
+        _due.Enqueue(scheduledEvent, (scheduledEvent.Due, scheduledEvent.Order));
     }
 
-    public void At(long due, Action deed) => At(due, new Deed(deed));
+    public void At(long due, Action action) => At(due, new ActionEvent(action));
 
-    public void After(long ticks, Action deed) => At(Now + ticks, deed);
+    public void After(long ticks, Action action) => At(Now + ticks, action);
 
     /// <summary>Advances to the next event and returns it, or returns null if there is none.</summary>
-    public Occurrence? Next()
+    public ScheduledEvent? Next()
     {
         while (_due.TryDequeue(out var next, out var at))
         {
@@ -38,19 +38,19 @@ internal sealed class TrueTime
         return null;
     }
 
-    private sealed class Deed(Action deed) : Occurrence
+    private sealed class ActionEvent(Action action) : ScheduledEvent
     {
-        public override void Happen() => deed();
+        public override void Fire() => action();
     }
 }
 
 /// <summary>An event that is scheduled at an instant of true time.</summary>
-internal abstract class Occurrence
+internal abstract class ScheduledEvent
 {
     public long Due { get; set; }
 
     /// <summary>The sequence number that orders events at the same instant, or 0 if the event is canceled.</summary>
     public long Order { get; set; }
 
-    public abstract void Happen();
+    public abstract void Fire();
 }

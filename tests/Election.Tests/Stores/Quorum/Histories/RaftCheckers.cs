@@ -18,11 +18,11 @@ internal sealed class RaftCheckers(RaftHistory history)
     /// The longest allowed time without a leader in a calm history. It covers several failed campaigns; the lease
     /// duration is thirty times longer.
     /// </summary>
-    private const long MostVacant = 2_000 * RaftPlan.Ms;
+    private const long MaxVacancy = 2_000 * RaftPlan.Ms;
 
     public long LastAcknowledged { get; private set; }
 
-    public int Reigns { get; private set; }
+    public int LeadershipCount { get; private set; }
 
     public long Commits => _lastCommitted;
 
@@ -35,46 +35,46 @@ internal sealed class RaftCheckers(RaftHistory history)
     public long SettledAt => _trustedSince;
 
     /// <summary>Election safety: at most one leader in a term.</summary>
-    public void Changed(RaftNode node)
+    public void CheckElectionSafety(RaftNode node)
     {
         if (node.Raft.Role == RaftRole.Leader && !_leaders.TryAdd(node.Raft.Term, node.Index) && _leaders[node.Raft.Term] != node.Index)
             throw new RaftFailure("ElectionSafety", $"{Id(_leaders[node.Raft.Term])} and {node.Plan.Id} lead term {node.Raft.Term}");
     }
 
-    public void Stored(RaftNode node, Ready ready)
+    public void OnStored(RaftNode node, Ready ready)
     {
-        MatchLogs(node, ready);
+        CheckLogMatching(node, ready);
         if (ready.Entries is [.., { Kind: EntryKind.Leader } first] && first.Term == node.Raft.Term && node.Raft.Role == RaftRole.Leader)
-            HasAllCommitted(node, first.Term);
+            CheckLeaderCompleteness(node, first.Term);
     }
 
     /// <summary>State machine safety: no two peers apply different entries at the same index.</summary>
-    public void Applied(RaftNode node, LogEntry entry, ulong state)
+    public void OnApplied(RaftNode node, LogEntry entry, ulong state)
     {
         if (!_committed.TryAdd(entry.Index, (entry.Term, node.Raft.Term, state)))
-            Agree(node, entry.Index, state);
+            CheckState(node, entry.Index, state);
         _lastCommitted = Math.Max(_lastCommitted, entry.Index);
     }
 
-    public void Restored(RaftNode node, long index, ulong state) => Agree(node, index, state);
+    public void OnRestored(RaftNode node, long index, ulong state) => CheckState(node, index, state);
 
-    public void Acknowledged(LogEntry entry) => LastAcknowledged = Math.Max(LastAcknowledged, entry.Index);
+    public void OnAcknowledged(LogEntry entry) => LastAcknowledged = Math.Max(LastAcknowledged, entry.Index);
 
     /// <summary>A read must observe every write that was acknowledged before it started.</summary>
-    public void Read(RaftNode node, long atLeast, long readIndex)
+    public void CheckRead(RaftNode node, long minIndex, long readIndex)
     {
         Reads++;
-        if (readIndex < atLeast)
-            throw new RaftFailure("StaleRead", $"{node.Plan.Id} read at index {readIndex}, but index {atLeast} was already acknowledged");
+        if (readIndex < minIndex)
+            throw new RaftFailure("StaleRead", $"{node.Plan.Id} read at index {readIndex}, but index {minIndex} was already acknowledged");
     }
 
     /// <summary>Lease safety: in true (simulated) time, the trust windows of two peers never overlap.</summary>
-    public void Trusted(RaftNode node, long term)
+    public void OnLeaseAcquired(RaftNode node, long term)
     {
         foreach (var other in history.Nodes)
         {
-            if (other != node && other.Trusts)
-                throw new RaftFailure("LeaseSafety", $"{node.Plan.Id} leads term {term} while {other.Plan.Id} still trusts term {other.Seat.Term} for another {(other.Seat.TrueTrustEnd - history.Now) / 1e4:0.0} ms");
+            if (other != node && other.IsInTrustWindow)
+                throw new RaftFailure("LeaseSafety", $"{node.Plan.Id} leads term {term} while {other.Plan.Id} still trusts term {other.Candidate.Term} for another {(other.Candidate.TrueTrustEnd - history.Now) / 1e4:0.0} ms");
         }
 
         if (term <= _lastTrusted)
@@ -82,37 +82,37 @@ internal sealed class RaftCheckers(RaftHistory history)
         _lastTrusted = term;
         _trusted = node.Index;
         _trustedSince = history.Now;
-        Reigns++;
+        LeadershipCount++;
     }
 
     /// <summary>A peer that released a term is never notified that it was renewed.</summary>
-    public static void Told(RaftNode node, RaftEvent happened, long released)
+    public static void CheckEvent(RaftNode node, RaftEvent raftEvent, long released)
     {
-        if (happened is RoundConfirmed round && round.Term <= released)
+        if (raftEvent is RoundConfirmed round && round.Term <= released)
             throw new RaftFailure("ReleasedTerm", $"{node.Plan.Id} was notified of a renewal of term {round.Term}, which it had released");
     }
 
     /// <summary>
     /// In a calm history, a waiting candidate acquires a free lease without waiting for the old one to expire.
     /// </summary>
-    public void Vacant()
+    public void CheckVacancy()
     {
-        if (history.Nodes.Any(n => n.Trusts) || !history.Nodes.Any(n => n.IsUp && n.Seat.Stands && n.Raft.IsEligible))
+        if (history.Nodes.Any(n => n.IsInTrustWindow) || !history.Nodes.Any(n => n.IsUp && n.Candidate.IsCampaigning && n.Raft.IsEligible))
         {
             _vacantSince = history.Now;
             return;
         }
 
         LongestVacancy = Math.Max(LongestVacancy, history.Now - _vacantSince);
-        if (LongestVacancy > MostVacant)
+        if (LongestVacancy > MaxVacancy)
             throw new RaftFailure("Vacancy", $"no leader since {_vacantSince / 1e4:0.0} ms although a candidate is waiting");
     }
 
     public void Finish()
     {
-        var leaders = history.Nodes.Where(n => n.Trusts).ToArray();
-        var standing = history.Nodes.Where(n => n.Seat.Wants && (n.Raft.IsEligible || n.Trusts)).ToArray();
-        if (standing.Length == 0)
+        var leaders = history.Nodes.Where(n => n.IsInTrustWindow).ToArray();
+        var candidates = history.Nodes.Where(n => n.Candidate.WantsToLead && (n.Raft.IsEligible || n.IsInTrustWindow)).ToArray();
+        if (candidates.Length == 0)
             return;
         if (leaders.Length != 1)
             throw new RaftFailure("Liveness", $"{leaders.Length} leaders at the end");
@@ -120,7 +120,7 @@ internal sealed class RaftCheckers(RaftHistory history)
         // In a calm history no lease expires, and a leader does not yield to a better candidate before then.
         if (history.Plan.IsCalm)
             return;
-        if (standing.Any(n => n.Seat.Priority > leader.Seat.Priority))
+        if (candidates.Any(n => n.Candidate.Priority > leader.Candidate.Priority))
             throw new RaftFailure("Liveness", $"{leader.Plan.Id} leads at the end although a better candidate is waiting");
         if (_trusted != leader.Index || history.Now - _trustedSince < 1500 * RaftPlan.Ms)
             throw new RaftFailure("Liveness", $"{leader.Plan.Id} has led for only {(history.Now - _trustedSince) / 1e4:0.0} ms");
@@ -131,16 +131,16 @@ internal sealed class RaftCheckers(RaftHistory history)
                 throw new RaftFailure("Liveness", $"{node.Plan.Id} has applied {node.Machine.Applied} of {_lastCommitted}");
         }
 
-        HasAllCommitted(leader, long.MaxValue);
+        CheckLeaderCompleteness(leader, long.MaxValue);
     }
 
     /// <summary>
     /// Log matching: entries with the same index and term are identical and have the same predecessor, so the logs
     /// match up to that index.
     /// </summary>
-    private void MatchLogs(RaftNode node, Ready ready)
+    private void CheckLogMatching(RaftNode node, Ready ready)
     {
-        var previous = ready.CutFrom is { } cut ? node.Disk.TermAt(cut - 1) : null;
+        var previous = ready.TruncateFrom is { } cut ? node.Disk.TermAt(cut - 1) : null;
         foreach (var entry in ready.Entries)
         {
             if (previous is not { } before)
@@ -160,16 +160,16 @@ internal sealed class RaftCheckers(RaftHistory history)
     /// Leader completeness: a leader's log contains every entry committed in earlier terms. What counts is the term in
     /// which an entry was committed, because a stalled leader may have won between the entry's own term and that one.
     /// </summary>
-    private void HasAllCommitted(RaftNode node, long leads)
+    private void CheckLeaderCompleteness(RaftNode node, long leaderTerm)
     {
         for (var index = (node.Disk.Snapshot?.Index ?? 0) + 1; index <= _lastCommitted; index++)
         {
-            if (_committed.TryGetValue(index, out var entry) && entry.CommittedIn < leads && node.Disk.TermAt(index) != entry.Term)
-                throw new RaftFailure("LeaderCompleteness", $"{node.Plan.Id} leads term {leads} without entry {index} of term {entry.Term}, which is committed");
+            if (_committed.TryGetValue(index, out var entry) && entry.CommittedIn < leaderTerm && node.Disk.TermAt(index) != entry.Term)
+                throw new RaftFailure("LeaderCompleteness", $"{node.Plan.Id} leads term {leaderTerm} without entry {index} of term {entry.Term}, which is committed");
         }
     }
 
-    private void Agree(RaftNode node, long index, ulong state)
+    private void CheckState(RaftNode node, long index, ulong state)
     {
         if (_committed.TryGetValue(index, out var known) && known.State != state)
             throw new RaftFailure("StateMachineSafety", $"{node.Plan.Id} has a state at index {index} that differs from the one applied earlier");

@@ -24,7 +24,7 @@ internal sealed class RaftDisk
     public void Store(Ready ready)
     {
         HardState = ready.HardState ?? HardState;
-        if (ready.CutFrom is { } cut)
+        if (ready.TruncateFrom is { } cut)
             Entries.RemoveAll(e => e.Index >= cut);
         Store(ready.Snapshot);
         Entries.AddRange(ready.Entries);
@@ -34,14 +34,14 @@ internal sealed class RaftDisk
     /// Simulates a crash during a write, which persists nothing, only the hard state, or a prefix of the entries as
     /// well.
     /// </summary>
-    public void Tear(Ready ready, Dice dice)
+    public void Tear(Ready ready, SeededRandom dice)
     {
-        if (dice.Hits(0.3))
+        if (dice.NextBool(0.3))
             return;
         HardState = ready.HardState ?? HardState;
-        if (dice.Hits(0.2))
+        if (dice.NextBool(0.2))
             return;
-        if (ready.CutFrom is { } cut)
+        if (ready.TruncateFrom is { } cut)
             Entries.RemoveAll(e => e.Index >= cut);
         Store(ready.Snapshot);
         Entries.AddRange(ready.Entries.Take(dice.Next(ready.Entries.Count + 1)));

@@ -3,13 +3,13 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 /// <summary>Injects faults and schedules their end.</summary>
 internal static class RaftFaults
 {
-    public static void Begin(RaftHistory history, RaftFault fault)
+    public static void Inject(RaftHistory history, RaftFault fault)
     {
         // Most faults target the leader, because a follower's failure has little effect.
         var node = fault.Node >= 0
             ? history.Nodes[fault.Node]
-            : history.Nodes.FirstOrDefault(n => n.Trusts) ?? history.Nodes[0];
-        var end = Math.Min(history.Now + fault.For, RaftPlan.FaultsEnd);
+            : history.Nodes.FirstOrDefault(n => n.IsInTrustWindow) ?? history.Nodes[0];
+        var end = Math.Min(history.Now + fault.Duration, RaftPlan.FaultsEnd);
         history.Note(node.Index, fault.ToString());
         switch (fault.Kind)
         {
@@ -31,20 +31,20 @@ internal static class RaftFaults
                 node.SlowUntil(end, fault.Value);
                 break;
             case RaftFaultKind.NoRenewals:
-                node.Seat.PauseUntil(end);
+                node.Candidate.PauseUntil(end);
                 break;
             case RaftFaultKind.Resign:
-                node.Do(now => node.Seat.Resign(now, holdOff: true));
+                node.Do(now => node.Candidate.Resign(now, holdOff: true));
                 break;
             case RaftFaultKind.Leave:
-                node.Do(now => node.Seat.Leave(now));
-                history.At(end, () => node.Do(now => node.Seat.Return(now)));
+                node.Do(now => node.Candidate.Leave(now));
+                history.At(end, () => node.Do(now => node.Candidate.Return(now)));
                 break;
             case RaftFaultKind.Priority:
-                node.Do(now => node.Seat.SetPriority(now, (int)fault.Value));
+                node.Do(now => node.Candidate.SetPriority(now, (int)fault.Value));
                 break;
             case RaftFaultKind.MakeEligible:
-                TryEligible(history, fault, tries: 20);
+                PromotePeers(history, fault, tries: 20);
                 break;
         }
     }
@@ -60,10 +60,10 @@ internal static class RaftFaults
     /// <summary>
     /// Repeatedly requests the current leader to promote the remaining peers to voters, one at a time.
     /// </summary>
-    private static void TryEligible(RaftHistory history, RaftFault fault, int tries)
+    private static void PromotePeers(RaftHistory history, RaftFault fault, int tries)
     {
-        history.Nodes.FirstOrDefault(n => n.Trusts)?.MakeEligible();
-        if (tries > 0 && history.IsDisturbed)
-            history.At(history.Now + (fault.For / 20), () => TryEligible(history, fault, tries - 1));
+        history.Nodes.FirstOrDefault(n => n.IsInTrustWindow)?.MakeEligible();
+        if (tries > 0 && history.AreFaultsActive)
+            history.At(history.Now + (fault.Duration / 20), () => PromotePeers(history, fault, tries - 1));
     }
 }

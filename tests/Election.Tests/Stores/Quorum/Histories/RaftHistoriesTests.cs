@@ -12,11 +12,11 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 /// </remarks>
 public sealed class RaftHistoriesTests(ITestOutputHelper output)
 {
-    private const int Usual = 500;
-    private const int UsualCalm = 200;
+    private const int DefaultCount = 500;
+    private const int DefaultCalmCount = 200;
 
     [Fact]
-    public void Raft_histories_keep_every_property() => Explore(output, FromEnvironment("RAFT_HISTORIES", Usual));
+    public void Raft_histories_keep_every_property() => Explore(output, FromEnvironment("RAFT_HISTORIES", DefaultCount));
 
     /// <remarks>
     /// The fixed seeds are regression cases. In 580 a candidate with a higher term deposes the winner; in 647 and 943
@@ -26,13 +26,13 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     public void In_calm_histories_no_candidate_waits_for_a_lease_to_expire()
     {
         var first = FromEnvironment("FIRST_SEED", 1);
-        var more = FromEnvironment("RAFT_HISTORIES", UsualCalm);
+        var count = FromEnvironment("RAFT_HISTORIES", DefaultCalmCount);
         var longest = 0L;
-        foreach (var seed in new[] { 580ul, 647ul, 943ul, 513ul, 518ul, 836ul }.Concat(Enumerable.Range(0, (int)more).Select(i => first + (ulong)i)))
+        foreach (var seed in new[] { 580ul, 647ul, 943ul, 513ul, 518ul, 836ul }.Concat(Enumerable.Range(0, (int)count).Select(i => first + (ulong)i)))
         {
             var history = new RaftHistory(new RaftPlan(seed, calm: true));
-            if (Failure(history) is not null)
-                Assert.Fail(Tell(seed, calm: true));
+            if (RunAndCatch(history) is not null)
+                Assert.Fail(Describe(seed, calm: true));
             longest = Math.Max(longest, history.Check.LongestVacancy);
         }
 
@@ -55,15 +55,15 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     internal static void Explore(ITestOutputHelper output, ulong count)
     {
         // The default run leaves one core for concurrent tests, which hold real-time leases.
-        var threads = count > Usual ? 2 : 1;
+        var threads = count > DefaultCount ? 2 : 1;
         var first = FromEnvironment("FIRST_SEED", 1);
         var watch = Stopwatch.StartNew();
-        long messages = 0, reigns = 0, commits = 0, reads = 0, latest = 0;
+        long messages = 0, terms = 0, commits = 0, reads = 0, latest = 0;
         var gate = new Lock();
         var run = Parallel.For(0, (long)count, new ParallelOptions { MaxDegreeOfParallelism = threads }, (i, loop) =>
         {
             var history = new RaftHistory(new RaftPlan(first + (ulong)i));
-            if (Failure(history) is not null)
+            if (RunAndCatch(history) is not null)
             {
                 loop.Break();
                 return;
@@ -72,7 +72,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
             lock (gate)
             {
                 messages += history.Network.Messages;
-                reigns += history.Check.Reigns;
+                terms += history.Check.LeadershipCount;
                 commits += history.Check.Commits;
                 reads += history.Check.Reads;
                 latest = Math.Max(latest, history.Check.SettledAt - RaftPlan.FaultsEnd);
@@ -80,16 +80,16 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         });
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{count} histories in {watch.Elapsed.TotalSeconds:0.0} s: {reigns} terms, {commits} commits, {reads} reads, {messages} messages; the last leader was elected at most {latest / 1e4:0} ms after the last fault"));
+            $"{count} histories in {watch.Elapsed.TotalSeconds:0.0} s: {terms} terms, {commits} commits, {reads} reads, {messages} messages; the last leader was elected at most {latest / 1e4:0} ms after the last fault"));
         if (run.LowestBreakIteration is { } failed)
-            Assert.Fail(Tell(first + (ulong)failed));
+            Assert.Fail(Describe(first + (ulong)failed));
     }
 
     /// <summary>Replays a history with tracing and returns a full report for display.</summary>
-    internal static string Tell(ulong seed, bool calm = false)
+    internal static string Describe(ulong seed, bool calm = false)
     {
-        var history = new RaftHistory(new RaftPlan(seed, calm), told: true);
-        var failure = Failure(history);
+        var history = new RaftHistory(new RaftPlan(seed, calm), trace: true);
+        var failure = RunAndCatch(history);
         return string.Join(
             Environment.NewLine,
             [
@@ -104,7 +104,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     }
 
     /// <summary>Runs the history and returns its failure, or null if all checks passed.</summary>
-    internal static Exception? Failure(RaftHistory history)
+    internal static Exception? RunAndCatch(RaftHistory history)
     {
         try
         {
@@ -118,6 +118,6 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         }
     }
 
-    internal static ulong FromEnvironment(string name, ulong usual) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : usual;
+    internal static ulong FromEnvironment(string name, ulong defaultValue) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : defaultValue;
 }

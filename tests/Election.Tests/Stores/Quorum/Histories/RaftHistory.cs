@@ -13,17 +13,17 @@ internal sealed class RaftFailure(string checker, string message) : Exception($"
 /// </summary>
 internal sealed class RaftHistory
 {
-    private const int MostSteps = 60_000;
+    private const int MaxSteps = 60_000;
 
     private readonly PriorityQueue<Action, (long At, long Number)> _queue = new();
     private readonly List<string> _lines = [];
-    private readonly bool _told;
+    private readonly bool _isTraced;
     private long _number;
 
-    public RaftHistory(RaftPlan plan, bool told = false)
+    public RaftHistory(RaftPlan plan, bool trace = false)
     {
         Plan = plan;
-        _told = told;
+        _isTraced = trace;
         Check = new RaftCheckers(this);
         Network = new RaftNetwork(this, plan.DiceFor(1));
         Nodes = [.. plan.Nodes.Select((node, i) => new RaftNode(this, i, node, plan.DiceFor((ulong)i + 10)))];
@@ -39,7 +39,7 @@ internal sealed class RaftHistory
 
     public long Now { get; private set; }
 
-    public bool IsDisturbed => Now < RaftPlan.FaultsEnd;
+    public bool AreFaultsActive => Now < RaftPlan.FaultsEnd;
 
     public int Steps { get; private set; }
 
@@ -50,34 +50,34 @@ internal sealed class RaftHistory
 
     public static int IndexOf(string id) => id[0] - 'a';
 
-    public void At(long at, Action deed) => _queue.Enqueue(deed, (Math.Max(at, Now), _number++));
+    public void At(long at, Action action) => _queue.Enqueue(action, (Math.Max(at, Now), _number++));
 
-    public void Note(int node, string what)
+    public void Note(int node, string description)
     {
-        foreach (var letter in what)
+        foreach (var letter in description)
             Hash = (Hash ^ letter) * 1099511628211;
         Hash = (Hash ^ (ulong)Now) * 1099511628211;
-        if (_told)
-            _lines.Add(string.Create(CultureInfo.InvariantCulture, $"{Now / 1e4,10:0.00} ms  {(node < 0 ? "-" : Plan.Nodes[node].Id)}  {what}"));
+        if (_isTraced)
+            _lines.Add(string.Create(CultureInfo.InvariantCulture, $"{Now / 1e4,10:0.00} ms  {(node < 0 ? "-" : Plan.Nodes[node].Id)}  {description}"));
     }
 
     /// <exception cref="RaftFailure">A checker found a violation.</exception>
     public void Run()
     {
         foreach (var node in Nodes)
-            At(node.Plan.Starts, node.Start);
+            At(node.Plan.StartsAt, node.Start);
         foreach (var fault in Plan.Faults)
-            At(fault.At, () => RaftFaults.Begin(this, fault));
+            At(fault.At, () => RaftFaults.Inject(this, fault));
         for (var at = Plan.WritesEvery; at < RaftPlan.SettledBy; at += Plan.WritesEvery)
             At(at, () => Array.ForEach([.. Nodes], n => n.Write()));
-        while (_queue.TryDequeue(out var deed, out var key) && key.At <= RaftPlan.SettledBy)
+        while (_queue.TryDequeue(out var action, out var key) && key.At <= RaftPlan.SettledBy)
         {
-            if (++Steps > MostSteps)
-                throw new RaftFailure("Bounded", $"more than {MostSteps} steps");
+            if (++Steps > MaxSteps)
+                throw new RaftFailure("Bounded", $"more than {MaxSteps} steps");
             Now = key.At;
-            deed();
+            action();
             if (Plan.IsCalm)
-                Check.Vacant();
+                Check.CheckVacancy();
         }
 
         Now = RaftPlan.SettledBy;

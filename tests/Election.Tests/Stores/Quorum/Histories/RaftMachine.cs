@@ -7,9 +7,9 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 internal sealed class RaftMachine(RaftHistory history, RaftNode node)
 {
     private readonly Dictionary<long, long> _writes = [];
-    private readonly Dictionary<long, (long AtLeast, long ReadIndex)> _reads = [];
+    private readonly Dictionary<long, (long MinIndex, long ReadIndex)> _reads = [];
     private long _written;
-    private int _since;
+    private int _entriesSinceSnapshot;
 
     public long Applied { get; private set; }
 
@@ -21,7 +21,7 @@ internal sealed class RaftMachine(RaftHistory history, RaftNode node)
         Applied = snapshot?.Index ?? 0;
         State = snapshot is null ? 1 : BitConverter.ToUInt64(snapshot.Data);
         if (snapshot is not null)
-            history.Check.Restored(node, Applied, State);
+            history.Check.OnRestored(node, Applied, State);
     }
 
     public void Apply(LogEntry entry)
@@ -32,39 +32,39 @@ internal sealed class RaftMachine(RaftHistory history, RaftNode node)
         State = (State ^ (ulong)entry.Term ^ ((ulong)entry.Kind << 60)) * 1099511628211;
         foreach (var octet in entry.Data)
             State = (State ^ octet) * 1099511628211;
-        _since++;
-        history.Check.Applied(node, entry, State);
+        _entriesSinceSnapshot++;
+        history.Check.OnApplied(node, entry, State);
         if (_writes.Remove(entry.Index, out var term) && term == entry.Term)
-            history.Check.Acknowledged(entry);
+            history.Check.OnAcknowledged(entry);
     }
 
     public void Write(TimeSpan now)
     {
         // Write even outside the trust window: writes by a deposed leader must be harmless.
-        if (!node.Raft.Leads)
+        if (!node.Raft.IsLeader)
             return;
         var proposal = node.Raft.Propose(now, node.Raft.Term, Encoding.UTF8.GetBytes($"{node.Plan.Id}{++_written}"));
-        if (proposal.Taken)
+        if (proposal.IsAccepted)
             _writes[proposal.Index] = node.Raft.Term;
         // Start a read, which must observe every write acknowledged so far.
-        var round = node.Raft.Beat(now, node.Raft.Term, TimeSpan.Zero);
+        var round = node.Raft.SendHeartbeat(now, node.Raft.Term, TimeSpan.Zero);
         if (round != 0)
             _reads[round] = (history.Check.LastAcknowledged, node.Raft.Commit);
     }
 
-    public void Hear(RaftEvent happened)
+    public void HandleEvent(RaftEvent raftEvent)
     {
-        if (happened is Lost)
+        if (raftEvent is LeadershipLost)
             _reads.Clear();
-        if (happened is RoundConfirmed round && _reads.Remove(round.Round, out var read))
-            history.Check.Read(node, read.AtLeast, read.ReadIndex);
+        if (raftEvent is RoundConfirmed round && _reads.Remove(round.Round, out var read))
+            history.Check.CheckRead(node, read.MinIndex, read.ReadIndex);
     }
 
     public void CompactIfDue()
     {
-        if (_since < history.Plan.CompactEvery)
+        if (_entriesSinceSnapshot < history.Plan.CompactEvery)
             return;
-        _since = 0;
+        _entriesSinceSnapshot = 0;
         node.Raft.Compact(Applied, BitConverter.GetBytes(State));
     }
 }

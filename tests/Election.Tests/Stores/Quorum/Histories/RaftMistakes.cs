@@ -1,5 +1,5 @@
-using AspireElection.Tests.Mistakes;
-using AspireElection.Tests.Stores.Quorum.Paper;
+using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
@@ -20,27 +20,27 @@ internal static class RaftMistakes
     /// <summary>Rare in histories: a scenario shows them at once.</summary>
     public static IReadOnlyDictionary<string, (Type Tests, string Fact)> Scenarios { get; } = new Dictionary<string, (Type, string)>
     {
-        ["the term is not stored"] = (typeof(VoteTests), nameof(VoteTests.A_vote_outlives_a_restart_and_is_stored_before_it_is_sent)),
-        ["the vote is not stored"] = (typeof(VoteTests), nameof(VoteTests.A_vote_outlives_a_restart_and_is_stored_before_it_is_sent)),
-        ["replicas of an older term are counted"] = (typeof(LogTests), nameof(LogTests.An_entry_of_an_earlier_term_is_not_committed_by_counting_it)),
-        ["a late release frees a later lease"] = (typeof(ReleaseNewsTests), nameof(ReleaseNewsTests.A_late_release_does_not_end_a_later_lease)),
-        ["elected from the answer on"] = (typeof(LeaseTests), nameof(LeaseTests.The_seat_is_held_from_the_sending_of_a_confirmed_round)),
-        ["a restarted voter votes at once"] = (typeof(LeaseTests), nameof(LeaseTests.A_restarted_voter_gives_no_vote_for_a_full_lease)),
-        ["the promise is not stored"] = (typeof(LeaseTests), nameof(LeaseTests.A_restarted_voter_gives_no_vote_for_a_full_lease)),
-        ["trust counts from the answer"] = (typeof(LeaseTests), nameof(LeaseTests.A_round_is_confirmed_by_answers_to_this_very_round)),
-        ["the released term is counted back"] = (typeof(TransferTests), nameof(TransferTests.A_campaign_that_skips_terms_claims_no_lease_of_those_to_be_over)),
-        ["the next change does not wait for a lease"] = (typeof(EligibilityTests), nameof(EligibilityTests.The_next_change_waits_for_the_commit_of_the_one_before_and_for_a_lease_under_it)),
-        ["a shorter lease takes a longer one back"] = (typeof(LeaseTests), nameof(LeaseTests.The_leaders_lease_counts_and_a_shorter_one_takes_nothing_back)),
-        ["pre-votes of an earlier campaign count"] = (typeof(VoteTests), nameof(VoteTests.A_late_answer_to_an_earlier_campaign_for_the_same_term_does_not_count)),
-        ["who stands does not say what was released"] = (typeof(ReleaseNewsTests), nameof(ReleaseNewsTests.A_release_that_was_not_heard_is_said_by_who_stands)),
-        ["who is in a later term sleeps on"] = (typeof(ReleaseNewsTests), nameof(ReleaseNewsTests.A_release_of_a_term_below_the_own_wakes_who_was_bound_to_it)),
-        ["a restart forgets what was released"] = (typeof(ReleaseNewsTests), nameof(ReleaseNewsTests.A_restarted_peer_knows_what_was_given_back_by_its_log)),
-        ["a release is said for 3 s"] = (typeof(ReleaseNewsTests), nameof(ReleaseNewsTests.A_release_is_said_until_a_connection_is_back)),
-        ["a release is said once"] = (typeof(ReleaseNewsTests), nameof(ReleaseNewsTests.A_release_that_was_not_heard_is_said_again_until_somebody_leads)),
-        ["a term that was won in vain binds its voters"] = (typeof(AbandonedTermTests), nameof(AbandonedTermTests.A_term_that_was_won_in_vain_binds_nobody)),
-        ["a term that was lost binds its voters"] = (typeof(AbandonedTermTests), nameof(AbandonedTermTests.A_term_that_was_lost_binds_the_others_until_nobody_trusts_in_it)),
-        ["a refusal cuts the campaign short"] = (typeof(TurnTests), nameof(TurnTests.A_refusal_does_not_cut_short_the_time_for_votes_that_are_under_way)),
-        ["entries carry the lease"] = (typeof(LeaseTests), nameof(LeaseTests.Writes_do_not_keep_a_seat_that_nobody_renews)),
+        ["the term is not stored"] = (typeof(VoteTests), nameof(VoteTests.A_vote_survives_a_restart_and_is_persisted_before_it_is_sent)),
+        ["the vote is not stored"] = (typeof(VoteTests), nameof(VoteTests.A_vote_survives_a_restart_and_is_persisted_before_it_is_sent)),
+        ["replicas of an older term are counted"] = (typeof(LogTests), nameof(LogTests.An_entry_from_an_earlier_term_is_not_committed_by_counting_replicas)),
+        ["a late release frees a later lease"] = (typeof(ReleaseNotificationTests), nameof(ReleaseNotificationTests.A_late_release_does_not_end_a_later_lease)),
+        ["elected from the answer on"] = (typeof(LeaseTests), nameof(LeaseTests.The_lease_is_anchored_at_the_time_a_confirmed_round_was_sent)),
+        ["a restarted voter votes at once"] = (typeof(LeaseTests), nameof(LeaseTests.A_restarted_voter_grants_no_vote_for_a_full_lease_duration)),
+        ["the promise is not stored"] = (typeof(LeaseTests), nameof(LeaseTests.A_restarted_voter_grants_no_vote_for_a_full_lease_duration)),
+        ["trust counts from the answer"] = (typeof(LeaseTests), nameof(LeaseTests.A_round_is_confirmed_only_by_responses_to_that_round)),
+        ["the released term is counted back"] = (typeof(TransferTests), nameof(TransferTests.A_campaign_that_skips_terms_does_not_release_the_leases_of_those_terms)),
+        ["the next change does not wait for a lease"] = (typeof(EligibilityTests), nameof(EligibilityTests.A_membership_change_waits_until_the_previous_one_is_committed_and_confirmed_by_a_lease)),
+        ["a shorter lease takes a longer one back"] = (typeof(LeaseTests), nameof(LeaseTests.A_shorter_lease_in_the_same_term_does_not_shorten_the_promise)),
+        ["pre-votes of an earlier campaign count"] = (typeof(VoteTests), nameof(VoteTests.A_late_response_to_an_earlier_campaign_for_the_same_term_does_not_count)),
+        ["who stands does not say what was released"] = (typeof(ReleaseNotificationTests), nameof(ReleaseNotificationTests.A_candidate_repeats_a_lost_release_notification)),
+        ["who is in a later term sleeps on"] = (typeof(ReleaseNotificationTests), nameof(ReleaseNotificationTests.The_release_of_an_older_term_frees_a_peer_that_is_still_bound_to_it)),
+        ["a restart forgets what was released"] = (typeof(ReleaseNotificationTests), nameof(ReleaseNotificationTests.A_restarted_peer_recovers_a_release_from_its_log)),
+        ["a release is said for 3 s"] = (typeof(ReleaseNotificationTests), nameof(ReleaseNotificationTests.A_release_is_resent_until_a_disconnected_peer_reconnects)),
+        ["a release is said once"] = (typeof(ReleaseNotificationTests), nameof(ReleaseNotificationTests.A_lost_release_notification_is_resent_until_there_is_a_leader)),
+        ["a term that was won in vain binds its voters"] = (typeof(AbandonedTermTests), nameof(AbandonedTermTests.A_term_lost_before_it_was_announced_does_not_bind_its_voters)),
+        ["a term that was lost binds its voters"] = (typeof(AbandonedTermTests), nameof(AbandonedTermTests.A_lost_term_binds_its_voters_until_the_deposed_leader_releases_it)),
+        ["a refusal cuts the campaign short"] = (typeof(CampaignOrderTests), nameof(CampaignOrderTests.A_rejection_does_not_shorten_the_wait_for_votes_in_flight)),
+        ["entries carry the lease"] = (typeof(LeaseTests), nameof(LeaseTests.Writes_do_not_extend_a_lease_that_is_not_renewed)),
     };
 
     public static IReadOnlyList<Mistake> All { get; } =

@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 /// <summary>
 /// A simulated network that drops, duplicates, delays and reorders messages, with symmetric and one-way partitions.
 /// </summary>
-internal sealed class RaftNetwork(RaftHistory history, Dice dice)
+internal sealed class RaftNetwork(RaftHistory history, SeededRandom dice)
 {
     private readonly Dictionary<(int From, int To), int> _cut = [];
 
@@ -16,10 +16,10 @@ internal sealed class RaftNetwork(RaftHistory history, Dice dice)
     {
         var to = RaftHistory.IndexOf(message.To);
         Messages++;
-        if (_cut.GetValueOrDefault((from, to)) > 0 || (history.IsDisturbed && dice.Hits(history.Plan.Loss)))
+        if (_cut.GetValueOrDefault((from, to)) > 0 || (history.AreFaultsActive && dice.NextBool(history.Plan.LossRate)))
             return;
         Deliver(to, message);
-        if (dice.Hits(history.Plan.Twice))
+        if (dice.NextBool(history.Plan.DuplicateRate))
             Deliver(to, message);
     }
 
@@ -28,9 +28,9 @@ internal sealed class RaftNetwork(RaftHistory history, Dice dice)
     private void Deliver(int to, RaftMessage message)
     {
         var plan = history.Plan;
-        var trip = dice.Between(plan.Trip / 4, plan.Trip);
-        if (dice.Hits(plan.Late) && history.IsDisturbed)
-            trip += dice.Between(0, plan.LongestLate);
-        history.At(history.Now + trip, () => history.Nodes[to].Receive(message));
+        var latency = dice.Between(plan.Latency / 4, plan.Latency);
+        if (dice.NextBool(plan.DelayRate) && history.AreFaultsActive)
+            latency += dice.Between(0, plan.MaxDelay);
+        history.At(history.Now + latency, () => history.Nodes[to].Receive(message));
     }
 }

@@ -8,25 +8,25 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 internal sealed class RaftNode
 {
     private readonly RaftHistory _history;
-    private readonly Dice _dice;
+    private readonly SeededRandom _dice;
     private readonly Queue<RaftMessage> _inbox = new();
-    private readonly Queue<Action<TimeSpan>> _orders = new();
+    private readonly Queue<Action<TimeSpan>> _actions = new();
     private RaftState? _raft;
     private Ready? _storing;
-    private int _life;
+    private int _incarnation;
     private long _pausedUntil;
     private long _slowUntil;
     private long _slowness;
     private long _wakesAt;
 
-    public RaftNode(RaftHistory history, int index, RaftNodePlan plan, Dice dice)
+    public RaftNode(RaftHistory history, int index, RaftNodePlan plan, SeededRandom dice)
     {
         _history = history;
         _dice = dice;
         Index = index;
         Plan = plan;
         Disk = new RaftDisk();
-        Seat = new SeatHolder(history, this, dice);
+        Candidate = new SimulatedCandidate(history, this, dice);
         Machine = new RaftMachine(history, this);
     }
 
@@ -36,7 +36,7 @@ internal sealed class RaftNode
 
     public RaftDisk Disk { get; }
 
-    public SeatHolder Seat { get; }
+    public SimulatedCandidate Candidate { get; }
 
     public RaftMachine Machine { get; private set; }
 
@@ -44,7 +44,7 @@ internal sealed class RaftNode
 
     public bool IsUp => _raft is not null;
 
-    public bool Trusts => IsUp && _history.Now < Seat.TrueTrustEnd;
+    public bool IsInTrustWindow => IsUp && _history.Now < Candidate.TrueTrustEnd;
 
     public bool IsPaused => _history.Now < _pausedUntil;
 
@@ -56,20 +56,20 @@ internal sealed class RaftNode
     {
         if (IsUp)
             return;
-        _life++;
+        _incarnation++;
         _wakesAt = long.MaxValue;
         var settings = new RaftSettings
         {
             Self = Plan.Id,
             Peers = [.. _history.Plan.Nodes.Select(n => n.Id)],
             InitialEligible = [.. _history.Plan.Nodes.Take(_history.Plan.Eligible).Select(n => n.Id)],
-            MostEntries = _history.Plan.MostEntries,
+            MaxEntriesPerMessage = _history.Plan.MaxEntriesPerMessage,
         };
         _raft = new RaftState(settings, Disk.Restore(), _dice, Local);
         Machine = new RaftMachine(_history, this);
         Machine.Restart(Disk.Snapshot);
         _history.Note(Index, $"starts in term {_raft.Term}, log to {_raft.LastIndex}");
-        Seat.Start(Local, _life);
+        Candidate.Start(Local, _incarnation);
         Run();
     }
 
@@ -81,8 +81,8 @@ internal sealed class RaftNode
             Disk.Tear(torn, _dice);
         _storing = null;
         _inbox.Clear();
-        _orders.Clear();
-        Seat.Crash();
+        _actions.Clear();
+        Candidate.Crash();
         _raft = null;
         _history.Note(Index, "crashes");
     }
@@ -104,11 +104,11 @@ internal sealed class RaftNode
     }
 
     /// <summary>Queues an action that runs the next time this process is running.</summary>
-    public void Do(Action<TimeSpan> order)
+    public void Do(Action<TimeSpan> action)
     {
         if (!IsUp)
             return;
-        _orders.Enqueue(order);
+        _actions.Enqueue(action);
         Run();
     }
 
@@ -117,7 +117,7 @@ internal sealed class RaftNode
     public void MakeEligible() => Do(now =>
     {
         var other = _history.Plan.Nodes.FirstOrDefault(n => !Raft.Eligible.Contains(n.Id));
-        if (other is not null && Raft.MakeEligible(now, Raft.Term, other.Id).Taken)
+        if (other is not null && Raft.MakeEligible(now, Raft.Term, other.Id).IsAccepted)
             _history.Note(Index, $"makes {other.Id} eligible");
     });
 
@@ -130,52 +130,52 @@ internal sealed class RaftNode
             // The driver may process several messages before it persists anything.
             for (var batch = 1 + _dice.Next(4); batch > 0 && _inbox.TryDequeue(out var message); batch--)
                 Raft.Step(Local, message);
-            if (_orders.TryDequeue(out var order))
-                order(Local);
+            if (_actions.TryDequeue(out var action))
+                action(Local);
             Raft.Tick(Local);
-            Seat.Run(Local);
+            Candidate.Run(Local);
             if (Raft.TakeReady() is { } ready)
                 Store(ready);
-            else if (_inbox.Count + _orders.Count == 0)
+            else if (_inbox.Count + _actions.Count == 0)
                 break;
         }
 
         if (IsUp && !IsPaused)
-            Wake();
+            ScheduleWake();
     }
 
     private void Store(Ready ready)
     {
-        _history.Check.Changed(this);
-        var takes = ready.MustStore ? _dice.Between(0, Plan.Fsync + 1) : 0;
+        _history.Check.CheckElectionSafety(this);
+        var duration = ready.MustPersist ? _dice.Between(0, Plan.Fsync + 1) : 0;
         if (_history.Now < _slowUntil)
-            takes += _dice.Between(0, _slowness);
-        if (takes == 0)
+            duration += _dice.Between(0, _slowness);
+        if (duration == 0)
         {
             Finish(ready);
             return;
         }
 
         _storing = ready;
-        var life = _life;
-        _history.At(_history.Now + takes, () =>
+        var incarnation = _incarnation;
+        _history.At(_history.Now + duration, () =>
         {
-            if (!IsUp || life != _life)
+            if (!IsUp || incarnation != _incarnation)
                 return;
             // A paused process's write still completes, but the process does not continue until it resumes.
             if (IsPaused)
             {
-                _history.At(_pausedUntil, () => Stored(life));
+                _history.At(_pausedUntil, () => OnStored(incarnation));
                 return;
             }
 
-            Stored(life);
+            OnStored(incarnation);
         });
     }
 
-    private void Stored(int life)
+    private void OnStored(int incarnation)
     {
-        if (!IsUp || life != _life || _storing is not { } ready)
+        if (!IsUp || incarnation != _incarnation || _storing is not { } ready)
             return;
         _storing = null;
         Finish(ready);
@@ -185,31 +185,31 @@ internal sealed class RaftNode
     private void Finish(Ready ready)
     {
         Disk.Store(ready);
-        _history.Check.Stored(this, ready);
+        _history.Check.OnStored(this, ready);
         foreach (var message in ready.Messages)
             _history.Network.Send(Index, message);
-        if (ready.Restores)
+        if (ready.RestoresSnapshot)
             Machine.Restart(ready.Snapshot);
         foreach (var entry in ready.Committed)
             Machine.Apply(entry);
         // Read the released term first: if one of these events triggers a release, later events in the batch may still
         // refer to that term.
-        var released = Seat.Released;
-        foreach (var happened in ready.Events)
+        var released = Candidate.Released;
+        foreach (var raftEvent in ready.Events)
         {
-            RaftCheckers.Told(this, happened, released);
-            if (happened is not RoundConfirmed { Lease.Ticks: 0 })
-                _history.Note(Index, Text(happened));
-            Seat.Hear(Local, happened);
-            Machine.Hear(happened);
+            RaftCheckers.CheckEvent(this, raftEvent, released);
+            if (raftEvent is not RoundConfirmed { LeaseDuration.Ticks: 0 })
+                _history.Note(Index, Describe(raftEvent));
+            Candidate.HandleEvent(Local, raftEvent);
+            Machine.HandleEvent(raftEvent);
         }
 
         Machine.CompactIfDue();
     }
 
-    private void Wake()
+    private void ScheduleWake()
     {
-        var local = Raft.WakeAt < Seat.WakeAt ? Raft.WakeAt : Seat.WakeAt;
+        var local = Raft.WakeAt < Candidate.WakeAt ? Raft.WakeAt : Candidate.WakeAt;
         if (local == TimeSpan.MaxValue)
             return;
         // Timers fire late.
@@ -226,7 +226,7 @@ internal sealed class RaftNode
         });
     }
 
-    private static string Text(RaftEvent happened) => happened is Elected elected
+    private static string Describe(RaftEvent raftEvent) => raftEvent is Elected elected
         ? $"Elected {elected.Term} for {Encoding.UTF8.GetString(elected.Holder)}"
-        : happened.ToString();
+        : raftEvent.ToString();
 }

@@ -20,17 +20,17 @@ internal enum RaftFaultKind
 /// <summary>An injected fault or operator action.</summary>
 /// <param name="Kind">The type of fault.</param>
 /// <param name="At">The start time, in ticks of true time.</param>
-/// <param name="For">The duration in ticks; for a crash, the time until the restart.</param>
+/// <param name="Duration">The duration in ticks; for a crash, the time until the restart.</param>
 /// <param name="Node">The index of the affected peer; negative for the current leader.</param>
 /// <param name="Value">Depending on the type: a bit mask of peers, a priority or a delay.</param>
-internal sealed record RaftFault(RaftFaultKind Kind, long At, long For, int Node, long Value)
+internal sealed record RaftFault(RaftFaultKind Kind, long At, long Duration, int Node, long Value)
 {
     public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"{Kind} of {Node} at {At / 1e4:0.0} ms for {For / 1e4:0.0} ms ({Value})");
+        string.Create(CultureInfo.InvariantCulture, $"{Kind} of {Node} at {At / 1e4:0.0} ms for {Duration / 1e4:0.0} ms ({Value})");
 }
 
 /// <summary>The parameters of one peer in a history.</summary>
-internal sealed record RaftNodePlan(string Id, double Rate, long Origin, int Priority, bool Stands, long Lease, long Fsync, long Starts);
+internal sealed record RaftNodePlan(string Id, double Rate, long Origin, int Priority, bool IsCandidate, long LeaseDuration, long Fsync, long StartsAt);
 
 /// <summary>All parameters of a history, generated from its seed.</summary>
 internal sealed class RaftPlan
@@ -51,37 +51,37 @@ internal sealed class RaftPlan
     /// </summary>
     public const long LongLease = 60_000 * Ms;
 
-    private readonly Dice _dice;
+    private readonly SeededRandom _dice;
 
     /// <param name="seed">The seed from which all parameters are generated.</param>
     /// <param name="calm">See <see cref="IsCalm"/>.</param>
     public RaftPlan(ulong seed, bool calm = false)
     {
         Seed = seed;
-        _dice = new Dice(seed);
+        _dice = new SeededRandom(seed);
         // In a storm, peers start together on a slow network where messages cross, and crash repeatedly during votes.
-        var storm = _dice.Hits(0.25);
+        var storm = _dice.NextBool(0.25);
         var count = _dice.Pick(1, 2, 3, 3, 3, 3, 4, 5, 5);
-        var leases = _dice.Hits(0.7) ? [1000] : new long[] { 600, 1000, 1500 };
-        var priorities = _dice.Hits(0.5) ? 1 : 3;
+        var leases = _dice.NextBool(0.7) ? [1000] : new long[] { 600, 1000, 1500 };
+        var priorities = _dice.NextBool(0.5) ? 1 : 3;
         Nodes = [.. Enumerable.Range(0, count).Select(i => new RaftNodePlan(
             ((char)('a' + i)).ToString(),
             _dice.Between(0.955, 1.045),
             _dice.Between(0, 1_000_000) * Ms,
             _dice.Next(priorities),
-            i == 0 || _dice.Hits(0.85),
+            i == 0 || _dice.NextBool(0.85),
             leases[_dice.Next(leases.Length)] * Ms,
             _dice.Pick(0, 0, 1, 8) * Ms,
-            storm ? _dice.Between(0, 5 * Ms) : _dice.Hits(0.7) ? _dice.Between(0, 50 * Ms) : _dice.Between(0, 2_000 * Ms)))];
-        Eligible = count >= 3 && _dice.Hits(0.35) ? _dice.Pick(1, 2, count - 1) : count;
-        Loss = _dice.Pick(0, 0, 0.02, 0.1, 0.25);
-        Twice = _dice.Pick(0, 0.02, 0.15);
-        Late = _dice.Pick(0, 0.01, 0.05);
-        LongestLate = _dice.Pick(50, 400, 2500) * Ms;
-        Trip = (storm ? _dice.Pick(30, 80) : _dice.Pick(1, 3, 10)) * Ms;
+            storm ? _dice.Between(0, 5 * Ms) : _dice.NextBool(0.7) ? _dice.Between(0, 50 * Ms) : _dice.Between(0, 2_000 * Ms)))];
+        Eligible = count >= 3 && _dice.NextBool(0.35) ? _dice.Pick(1, 2, count - 1) : count;
+        LossRate = _dice.Pick(0, 0, 0.02, 0.1, 0.25);
+        DuplicateRate = _dice.Pick(0, 0.02, 0.15);
+        DelayRate = _dice.Pick(0, 0.01, 0.05);
+        MaxDelay = _dice.Pick(50, 400, 2500) * Ms;
+        Latency = (storm ? _dice.Pick(30, 80) : _dice.Pick(1, 3, 10)) * Ms;
         WritesEvery = _dice.Pick(40, 150, 500) * Ms;
         CompactEvery = _dice.Pick(4, 10, 1000);
-        MostEntries = storm ? 64 : _dice.Pick(1, 3, 64);
+        MaxEntriesPerMessage = storm ? 64 : _dice.Pick(1, 3, 64);
         Faults =
         [
             .. Enumerable.Range(0, _dice.Next(14)).Select(_ => DrawFault()),
@@ -93,16 +93,16 @@ internal sealed class RaftPlan
         IsCalm = true;
         Nodes = [.. Nodes.Select((n, i) => n with
         {
-            Lease = LongLease,
-            Starts = _dice.Between(0, 50 * Ms),
+            LeaseDuration = LongLease,
+            StartsAt = _dice.Between(0, 50 * Ms),
             Fsync = _dice.Pick(0, 1, 8, 25) * Ms,
-            Stands = i == 0 || _dice.Hits(0.7),
+            IsCandidate = i == 0 || _dice.NextBool(0.7),
         })];
         Eligible = count;
-        Loss = _dice.Pick(0, 0, 0.02, 0.05);
-        Late = _dice.Pick(0, 0.02);
-        LongestLate = 100 * Ms;
-        Trip = _dice.Pick(1, 3, 10, 20) * Ms;
+        LossRate = _dice.Pick(0, 0, 0.02, 0.05);
+        DelayRate = _dice.Pick(0, 0.02);
+        MaxDelay = 100 * Ms;
+        Latency = _dice.Pick(1, 3, 10, 20) * Ms;
         Faults = [.. Enumerable.Range(0, 12).Select(_ => DrawCalm())];
     }
 
@@ -119,31 +119,31 @@ internal sealed class RaftPlan
     /// <summary>The number of initial voters.</summary>
     public int Eligible { get; }
 
-    public double Loss { get; }
+    public double LossRate { get; }
 
-    public double Twice { get; }
+    public double DuplicateRate { get; }
 
-    public double Late { get; }
+    public double DelayRate { get; }
 
-    public long LongestLate { get; }
+    public long MaxDelay { get; }
 
-    public long Trip { get; }
+    public long Latency { get; }
 
     public long WritesEvery { get; }
 
     public int CompactEvery { get; }
 
-    public int MostEntries { get; }
+    public int MaxEntriesPerMessage { get; }
 
     public IReadOnlyList<RaftFault> Faults { get; }
 
-    public bool TermsAreTimes => Seed % 2 == 0;
+    public bool UsesClockBasedTerms => Seed % 2 == 0;
 
-    public Dice DiceFor(ulong part) => _dice.For(part);
+    public SeededRandom DiceFor(ulong part) => _dice.Fork(part);
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"seed {Seed}: {Nodes.Count} peers, {Eligible} eligible, loss {Loss}, duplicated {Twice}, late {Late} up to {LongestLate / Ms} ms, latency {Trip / Ms} ms, writes every {WritesEvery / Ms} ms, snapshot every {CompactEvery}, {MostEntries} entries per message");
+        $"seed {Seed}: {Nodes.Count} peers, {Eligible} eligible, loss {LossRate}, duplicated {DuplicateRate}, late {DelayRate} up to {MaxDelay / Ms} ms, latency {Latency / Ms} ms, writes every {WritesEvery / Ms} ms, snapshot every {CompactEvery}, {MaxEntriesPerMessage} entries per message");
 
     private RaftFault DrawCalm()
     {
@@ -158,7 +158,7 @@ internal sealed class RaftPlan
         var kind = (RaftFaultKind)_dice.Next(Enum.GetValues<RaftFaultKind>().Length);
         // Half of the faults are short, so a crashed peer often restarts within a lease.
         var at = _dice.Between(200 * Ms, FaultsEnd - (1_500 * Ms));
-        var lasts = _dice.Hits(0.5) ? _dice.Between(5 * Ms, 300 * Ms) : _dice.Between(300 * Ms, FaultsEnd - at);
+        var duration = _dice.NextBool(0.5) ? _dice.Between(5 * Ms, 300 * Ms) : _dice.Between(300 * Ms, FaultsEnd - at);
         var value = kind switch
         {
             RaftFaultKind.Partition => _dice.Between(1, 1L << Nodes.Count),
@@ -166,6 +166,6 @@ internal sealed class RaftPlan
             RaftFaultKind.Slow => _dice.Between(20 * Ms, 500 * Ms),
             _ => _dice.Next(Nodes.Count),
         };
-        return new RaftFault(kind, at, lasts, _dice.Next(-1, Nodes.Count), value);
+        return new RaftFault(kind, at, duration, _dice.Next(-1, Nodes.Count), value);
     }
 }

@@ -17,14 +17,14 @@ internal sealed class EtcdData
     public KeyValue? Find(string key) => _keys.GetValueOrDefault(key);
 
     /// <summary>Executes a transaction atomically, in one revision.</summary>
-    /// <param name="step">The transaction.</param>
+    /// <param name="transaction">The transaction.</param>
     /// <param name="changed">The resulting change events.</param>
-    public TxnResponse Do(TxnRequest step, out IReadOnlyList<Event> changed)
+    public TxnResponse Execute(TxnRequest transaction, out IReadOnlyList<Event> changed)
     {
         var before = _log.Count;
-        var answer = Do(step);
-        changed = End(before);
-        return answer;
+        var response = Execute(transaction);
+        changed = Commit(before);
+        return response;
     }
 
     /// <summary>Deletes the keys attached to a lease, or all keys if the lease is null.</summary>
@@ -33,32 +33,32 @@ internal sealed class EtcdData
         var before = _log.Count;
         foreach (var key in _keys.Values.Where(k => lease is null || k.Lease == lease).ToArray())
             Delete(key.Key.ToStringUtf8());
-        return End(before);
+        return Commit(before);
     }
 
-    private List<Event> End(int before)
+    private List<Event> Commit(int before)
     {
         if (_log.Count > before)
             Revision++;
         return _log[before..];
     }
 
-    private TxnResponse Do(TxnRequest step)
+    private TxnResponse Execute(TxnRequest transaction)
     {
-        var holds = step.Compare.All(Holds);
-        var answer = new TxnResponse { Succeeded = holds };
+        var holds = transaction.Compare.All(Holds);
+        var response = new TxnResponse { Succeeded = holds };
         // Reads in a transaction see the earlier writes of that transaction.
-        foreach (var operation in holds ? step.Success : step.Failure)
-            answer.Responses.Add(Do(operation));
-        return answer;
+        foreach (var operation in holds ? transaction.Success : transaction.Failure)
+            response.Responses.Add(Execute(operation));
+        return response;
     }
 
-    private ResponseOp Do(RequestOp operation)
+    private ResponseOp Execute(RequestOp operation)
     {
         if (operation.RequestRange is { } range)
             return new ResponseOp { ResponseRange = Read(range) };
-        if (operation.RequestTxn is { } step)
-            return new ResponseOp { ResponseTxn = Do(step) };
+        if (operation.RequestTxn is { } transaction)
+            return new ResponseOp { ResponseTxn = Execute(transaction) };
         if (operation.RequestDeleteRange is { } delete)
         {
             Delete(delete.Key.ToStringUtf8());
@@ -71,12 +71,12 @@ internal sealed class EtcdData
 
     private RangeResponse Read(RangeRequest range)
     {
-        var found = In(range.Key, range.RangeEnd);
+        var found = KeysInRange(range.Key, range.RangeEnd);
         if (range.SortTarget == RangeRequest.Types.SortTarget.Create)
             found = found.OrderBy(k => k.CreateRevision);
-        var answer = new RangeResponse();
-        answer.Kvs.AddRange(range.Limit > 0 ? found.Take((int)range.Limit) : found);
-        return answer;
+        var response = new RangeResponse();
+        response.Kvs.AddRange(range.Limit > 0 ? found.Take((int)range.Limit) : found);
+        return response;
     }
 
     private bool Holds(Compare compare)
@@ -84,14 +84,14 @@ internal sealed class EtcdData
         if (compare.Target == Compare.Types.CompareTarget.Value)
             return Find(compare.Key.ToStringUtf8())?.Value == compare.Value;
         if (compare.Result == Compare.Types.CompareResult.Less)
-            return In(compare.Key, compare.RangeEnd).All(k => k.ModRevision < compare.ModRevision);
+            return KeysInRange(compare.Key, compare.RangeEnd).All(k => k.ModRevision < compare.ModRevision);
         var key = Find(compare.Key.ToStringUtf8());
         return compare.Target == Compare.Types.CompareTarget.Create
             ? (key?.CreateRevision ?? 0) == compare.CreateRevision
             : (key?.ModRevision ?? 0) == compare.ModRevision;
     }
 
-    private IEnumerable<KeyValue> In(ByteString key, ByteString end)
+    private IEnumerable<KeyValue> KeysInRange(ByteString key, ByteString end)
     {
         var (first, last) = (key.ToStringUtf8(), end.ToStringUtf8());
         return end.IsEmpty

@@ -17,43 +17,43 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     private readonly List<EtcdWatch> _watches = [];
     private EtcdData _data = new();
     private long _leaseIds;
-    private ulong _leaders = 1;
+    private ulong _raftTerm = 1;
 
-    public override long? LeaseLeft(Term term) =>
+    public override long? RemainingLease(Term term) =>
         LastTerm is { Released: false } last && last.Token == term.Token && last.Holder == term.Candidate && _data.Find(last.Key)?.CreateRevision == last.Created &&
         _leases.TryGetValue(last.Lease, out var lease) && lease.EndsAt > Now ? InTrueTime(lease.EndsAt - Now) : null;
 
-    public override IElectionStore NewClient(Connection connection) =>
+    public override IElectionStore CreateClient(Connection connection) =>
         new EtcdStore(EtcdOptions.Parse("http://simulated"), connection.Host.Clock, _ => new SimulatedEtcdConnection(this, connection));
 
     /// <summary>Deletes all keys and notifies their watchers. The leases remain.</summary>
     public override void Wipe()
     {
-        History.StoreBrokeItsWord("all keys deleted", losesTerm: true);
-        Tell(_data.DeleteAll(lease: null));
-        History.Forgot();
+        History.RecordStateLoss("all keys deleted", losesTerm: true);
+        NotifyWatches(_data.DeleteAll(lease: null));
+        History.OnLedgerLost();
     }
 
-    public override void Disconnected(Connection connection) => _watches.RemoveAll(w => w.Connection == connection);
+    public override void OnDisconnected(Connection connection) => _watches.RemoveAll(w => w.Connection == connection);
 
     /// <summary>Returns the name of a request for the history log and the checkers.</summary>
     public static string NameOf(object request) => request switch
     {
         LeaseGrantRequest => "grant a lease",
         // A renewal is the only transaction that reads just the leader's own key.
-        TxnRequest { Compare.Count: 0, Success: [{ RequestRange: { RangeEnd.IsEmpty: true } look }] } when look.Key.ToStringUtf8().StartsWith(EtcdKeys.Line(History.Election), StringComparison.Ordinal) => "renew",
+        TxnRequest { Compare.Count: 0, Success: [{ RequestRange: { RangeEnd.IsEmpty: true } read }] } when read.Key.ToStringUtf8().StartsWith(EtcdKeys.Queue(History.Election), StringComparison.Ordinal) => "renew",
         TxnRequest => "transaction",
         _ => request.GetType().Name,
     };
 
     /// <exception cref="RpcException">The server rejects the request.</exception>
-    public object Do(object request) => request switch
+    public object Execute(object request) => request switch
     {
-        TxnRequest step => Do(step),
-        LeaseGrantRequest wanted => new LeaseGrantResponse { ID = Grant(wanted.TTL), TTL = wanted.TTL },
-        LeaseKeepAliveRequest kept => new LeaseKeepAliveResponse { Header = Head(), ID = kept.ID, TTL = Keep(kept.ID) },
-        LeaseTimeToLiveRequest asked => new LeaseTimeToLiveResponse { TTL = _leases.TryGetValue(asked.ID, out var lease) ? Math.Max(0, (lease.EndsAt - Now) / TimeSpan.TicksPerSecond) : -1 },
-        LeaseRevokeRequest ended => Revoke(ended.ID) ? new LeaseRevokeResponse() : throw new RpcException(new Status(StatusCode.NotFound, "no such lease")),
+        TxnRequest transaction => Execute(transaction),
+        LeaseGrantRequest grant => new LeaseGrantResponse { ID = Grant(grant.TTL), TTL = grant.TTL },
+        LeaseKeepAliveRequest keepAlive => new LeaseKeepAliveResponse { Header = CreateHeader(), ID = keepAlive.ID, TTL = KeepAlive(keepAlive.ID) },
+        LeaseTimeToLiveRequest query => new LeaseTimeToLiveResponse { TTL = _leases.TryGetValue(query.ID, out var lease) ? Math.Max(0, (lease.EndsAt - Now) / TimeSpan.TicksPerSecond) : -1 },
+        LeaseRevokeRequest revoke => Revoke(revoke.ID) ? new LeaseRevokeResponse() : throw new RpcException(new Status(StatusCode.NotFound, "no such lease")),
         _ => throw new NotSupportedException($"The simulated etcd does not implement {request.GetType().Name}."),
     };
 
@@ -61,81 +61,81 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     public WatchResponse Watch(EtcdWatch watch)
     {
         _watches.Add(watch);
-        var begun = new WatchResponse { Header = Head(), Created = true };
+        var created = new WatchResponse { Header = CreateHeader(), Created = true };
         if (watch.Request.StartRevision > 0)
-            begun.Events.AddRange(_data.Since(watch.Request.StartRevision).Where(watch.Concerns));
-        return begun;
+            created.Events.AddRange(_data.Since(watch.Request.StartRevision).Where(watch.Matches));
+        return created;
     }
 
-    public void Forget(EtcdWatch watch) => _watches.Remove(watch);
+    public void RemoveWatch(EtcdWatch watch) => _watches.Remove(watch);
 
-    protected override void Stopped(bool losesData)
+    protected override void OnStopped(bool losesData)
     {
         _watches.Clear();
         if (!losesData)
             return;
-        History.StoreBrokeItsWord("restarted empty", losesTerm: true);
+        History.RecordStateLoss("restarted empty", losesTerm: true);
         _leases.Clear();
         _data = new EtcdData();
-        History.Forgot();
+        History.OnLedgerLost();
     }
 
     /// <summary>
     /// Resets all leases to their full TTL, because a new etcd leader does not know how much of it has elapsed.
     /// </summary>
-    protected override void Started()
+    protected override void OnStarted()
     {
-        _leaders++;
+        _raftTerm++;
         foreach (var (id, lease) in _leases.ToArray())
         {
             _leases[id] = (lease.Time, Now + lease.Time);
-            EndInTime(id);
+            ScheduleExpiry(id);
         }
     }
 
     private TermRecord? LastTerm => TermRecord.Parse(_data.Find(EtcdKeys.Term(History.Election))?.Value.ToStringUtf8());
 
-    private ResponseHeader Head() => new() { MemberId = 1, RaftTerm = _leaders, Revision = _data.Revision };
+    private ResponseHeader CreateHeader() => new() { MemberId = 1, RaftTerm = _raftTerm, Revision = _data.Revision };
 
-    private TxnResponse Do(TxnRequest step)
+    private TxnResponse Execute(TxnRequest transaction)
     {
-        if (step.Success.Concat(step.Failure).Any(o => o.RequestPut is { Lease: not 0 } put && !_leases.ContainsKey(put.Lease)))
+        if (transaction.Success.Concat(transaction.Failure).Any(o => o.RequestPut is { Lease: not 0 } put && !_leases.ContainsKey(put.Lease)))
             throw new RpcException(new Status(StatusCode.NotFound, "no such lease"));
         var before = LastTerm;
-        var answer = _data.Do(step, out var changed);
-        answer.Header = Head();
-        TellCheckers(before, changed);
-        Tell(changed);
-        return answer;
+        var response = _data.Execute(transaction, out var changed);
+        response.Header = CreateHeader();
+        NotifyCheckers(before, changed);
+        NotifyWatches(changed);
+        return response;
     }
 
-    private void TellCheckers(TermRecord? before, IReadOnlyList<Event> changed)
+    private void NotifyCheckers(TermRecord? before, IReadOnlyList<Event> changed)
     {
         if (LastTerm is { } last && last != before)
         {
-            var isGivenBack = before is { Released: false } && changed.Any(e => e.Type == Event.Types.EventType.Delete && e.Kv.Key.ToStringUtf8() == before.Key);
-            if (isGivenBack)
-                History.Released(before!.Token);
+            var isReleased = before is { Released: false } && changed.Any(e => e.Type == Event.Types.EventType.Delete && e.Kv.Key.ToStringUtf8() == before.Key);
+            if (isReleased)
+                History.OnReleased(before!.Token);
             if (!last.Released)
-                History.Granted(last.Holder.ToString(), last.Token, []);
+                History.OnGranted(last.Holder.ToString(), last.Token, []);
         }
 
         var ledger = EtcdKeys.Ledger(History.Election);
         foreach (var written in changed.Where(e => e.Kv.Key.ToStringUtf8().StartsWith(ledger, StringComparison.Ordinal)))
         {
             var fence = Fence.Parse(_data.Find(EtcdKeys.Fence(History.Election))?.Value.ToStringUtf8())!.Value;
-            History.Recorded(new Term(History.Election, fence.Holder, fence.Token), written.Kv.Key.ToStringUtf8()[ledger.Length..], written.Kv.Value.ToStringUtf8());
+            History.OnLedgerWrite(new Term(History.Election, fence.Holder, fence.Token), written.Kv.Key.ToStringUtf8()[ledger.Length..], written.Kv.Value.ToStringUtf8());
         }
     }
 
-    private void Tell(IReadOnlyList<Event> changed)
+    private void NotifyWatches(IReadOnlyList<Event> changed)
     {
         foreach (var watch in _watches.ToArray())
         {
-            var told = new WatchResponse { Header = Head() };
-            told.Events.AddRange(changed.Where(watch.Concerns));
-            if (told.Events.Count > 0)
-                watch.Connection.Tell(() => watch.Tell(told));
+            var notification = new WatchResponse { Header = CreateHeader() };
+            notification.Events.AddRange(changed.Where(watch.Matches));
+            if (notification.Events.Count > 0)
+                watch.Connection.Notify(() => watch.Enqueue(notification));
         }
     }
 
@@ -143,12 +143,12 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     {
         var time = TimeSpan.FromSeconds(seconds).Ticks;
         _leases[++_leaseIds] = (time, Now + time);
-        EndInTime(_leaseIds);
+        ScheduleExpiry(_leaseIds);
         return _leaseIds;
     }
 
     /// <summary>Renews a lease. Returns its TTL in seconds, or 0 if it no longer exists.</summary>
-    private long Keep(long id)
+    private long KeepAlive(long id)
     {
         if (!_leases.TryGetValue(id, out var lease))
             return 0;
@@ -160,14 +160,14 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     {
         if (!_leases.Remove(id))
             return false;
-        Tell(_data.DeleteAll(id));
+        NotifyWatches(_data.DeleteAll(id));
         return true;
     }
 
     /// <summary>
     /// Schedules the expiry of a lease. etcd checks for expired leases twice a second, so it may be late.
     /// </summary>
-    private void EndInTime(long id)
+    private void ScheduleExpiry(long id)
     {
         if (!_leases.TryGetValue(id, out var lease))
             return;
@@ -178,7 +178,7 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
             if (now.EndsAt <= Now)
                 Revoke(id);
             else
-                EndInTime(id);
+                ScheduleExpiry(id);
         });
     }
 }

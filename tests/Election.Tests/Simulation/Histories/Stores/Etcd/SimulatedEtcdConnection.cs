@@ -21,30 +21,30 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         : base(0, calls)
     {
         (_server, _connection, _calls) = (server, connection, calls);
-        connection.Broke += calls.EndWatches;
+        connection.Disconnected += calls.EndWatches;
     }
 
-    public override async Task<DateTimeOffset?> TimeAsync(TimeSpan bound, TimeProvider clock)
+    public override async Task<DateTimeOffset?> GetTimeAsync(TimeSpan timeout, TimeProvider clock)
     {
         try
         {
-            return await _connection.AskAsync("time", () => DateTimeOffset.FromUnixTimeSeconds(_server.UtcNow.ToUnixTimeSeconds())).WaitAsync(bound, clock);
+            return await _connection.RequestAsync("time", () => DateTimeOffset.FromUnixTimeSeconds(_server.UtcNow.ToUnixTimeSeconds())).WaitAsync(timeout, clock);
         }
         catch (Exception exception) when (exception is StoreUnavailableException or TimeoutException)
         {
-            _server.History.LostTheTime = true;
+            _server.History.TimeRequestFailed = true;
             return null;
         }
     }
 
     public override void Dispose()
     {
-        _connection.Broke -= _calls.EndWatches;
+        _connection.Disconnected -= _calls.EndWatches;
         _calls.EndWatches();
     }
 
     /// <summary>Creates the exception for a broken connection, as opposed to a rejection by the server.</summary>
-    private static RpcException Broken(Exception? exception = null) =>
+    private static RpcException CreateConnectionError(Exception? exception = null) =>
         new(new Status(StatusCode.Unavailable, "the connection broke", exception ?? new IOException()));
 
     private sealed class Calls(SimulatedEtcd server, Connection connection) : CallInvoker
@@ -54,16 +54,16 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         public void EndWatches()
         {
             foreach (var watch in _watches.ToArray())
-                watch.End(Broken());
+                watch.End(CreateConnectionError());
             _watches.Clear();
         }
 
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
-            new(AskAsync<TResponse>(request, options.CancellationToken), Task.FromResult(new Metadata()), static () => Status.DefaultSuccess, static () => [], static () => { });
+            new(RequestAsync<TResponse>(request, options.CancellationToken), Task.FromResult(new Metadata()), static () => Status.DefaultSuccess, static () => [], static () => { });
 
         public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options)
         {
-            var (stream, end) = typeof(TRequest) == typeof(WatchRequest) ? Watching() : (new Exchange(this), static () => { });
+            var (stream, end) = typeof(TRequest) == typeof(WatchRequest) ? CreateWatch() : (new KeepAliveStream(this), static () => { });
             return new((IClientStreamWriter<TRequest>)stream, (IAsyncStreamReader<TResponse>)stream, Task.FromResult(new Metadata()), static () => Status.DefaultSuccess, static () => [], end);
         }
 
@@ -76,19 +76,19 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options) =>
             throw new NotSupportedException("etcd has no such call.");
 
-        public async Task<T> AskAsync<T>(object request, CancellationToken cancellationToken)
+        public async Task<T> RequestAsync<T>(object request, CancellationToken cancellationToken)
         {
             try
             {
-                return (T)await connection.AskAsync<object>(SimulatedEtcd.NameOf(request), answer =>
+                return (T)await connection.RequestAsync<object>(SimulatedEtcd.NameOf(request), responder =>
                 {
                     try
                     {
-                        answer.Give(request is EtcdWatch watch ? server.Watch(watch) : server.Do(request));
+                        responder.Respond(request is EtcdWatch watch ? server.Watch(watch) : server.Execute(request));
                     }
-                    catch (RpcException refused)
+                    catch (RpcException rejection)
                     {
-                        answer.Refuse(refused);
+                        responder.Reject(rejection);
                     }
                 }).WaitAsync(cancellationToken);
             }
@@ -96,26 +96,26 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
             {
                 // gRPC tries to connect even if there is no connection, so it never fails synchronously.
                 await Task.Yield();
-                throw Broken(lost);
+                throw CreateConnectionError(lost);
             }
         }
 
-        private (object Stream, Action End) Watching()
+        private (object Stream, Action End) CreateWatch()
         {
-            var watch = new EtcdWatch(connection, w => AskAsync<WatchResponse>(w, CancellationToken.None));
+            var watch = new EtcdWatch(connection, w => RequestAsync<WatchResponse>(w, CancellationToken.None));
             _watches.Add(watch);
             return (watch, End);
 
             void End()
             {
                 _watches.Remove(watch);
-                server.Forget(watch);
+                server.RemoveWatch(watch);
             }
         }
     }
 
     /// <summary>A keep-alive stream. The store uses it for a single request and response.</summary>
-    private sealed class Exchange(Calls calls) : IClientStreamWriter<LeaseKeepAliveRequest>, IAsyncStreamReader<LeaseKeepAliveResponse>
+    private sealed class KeepAliveStream(Calls calls) : IClientStreamWriter<LeaseKeepAliveRequest>, IAsyncStreamReader<LeaseKeepAliveResponse>
     {
         private LeaseKeepAliveRequest? _request;
 
@@ -137,17 +137,17 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         {
             if (Current is not null)
                 return false;
-            Current = await calls.AskAsync<LeaseKeepAliveResponse>(_request!, cancellationToken);
+            Current = await calls.RequestAsync<LeaseKeepAliveResponse>(_request!, cancellationToken);
             return true;
         }
     }
 }
 
 /// <summary>A watch on a key range. One object represents both the client side and the server side.</summary>
-internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<WatchResponse>> begin) : IClientStreamWriter<WatchRequest>, IAsyncStreamReader<WatchResponse>
+internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<WatchResponse>> start) : IClientStreamWriter<WatchRequest>, IAsyncStreamReader<WatchResponse>
 {
-    private readonly Queue<WatchResponse> _told = new();
-    private TaskCompletionSource _news = new();
+    private readonly Queue<WatchResponse> _responses = new();
+    private TaskCompletionSource _signal = new();
     private Exception? _end;
 
     public Connection Connection => connection;
@@ -158,22 +158,22 @@ internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<Watc
 
     public WatchResponse Current { get; private set; } = null!;
 
-    public bool Concerns(Event change)
+    public bool Matches(Event change)
     {
         var key = change.Kv.Key.ToStringUtf8();
         return string.CompareOrdinal(key, Request.Key.ToStringUtf8()) >= 0 && string.CompareOrdinal(key, Request.RangeEnd.ToStringUtf8()) < 0;
     }
 
-    public void Tell(WatchResponse told)
+    public void Enqueue(WatchResponse response)
     {
-        _told.Enqueue(told);
-        _news.TrySetResult();
+        _responses.Enqueue(response);
+        _signal.TrySetResult();
     }
 
-    public void End(Exception why)
+    public void End(Exception reason)
     {
-        _end ??= why;
-        _news.TrySetResult();
+        _end ??= reason;
+        _signal.TrySetResult();
     }
 
     public Task WriteAsync(WatchRequest message) => WriteAsync(message, CancellationToken.None);
@@ -181,7 +181,7 @@ internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<Watc
     public Task WriteAsync(WatchRequest message, CancellationToken cancellationToken)
     {
         Request = message.CreateRequest;
-        _ = BeginAsync();
+        _ = StartAsync();
         return Task.CompletedTask;
     }
 
@@ -189,27 +189,27 @@ internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<Watc
 
     public async Task<bool> MoveNext(CancellationToken cancellationToken)
     {
-        while (_told.Count == 0)
+        while (_responses.Count == 0)
         {
             if (_end is { } end)
                 throw end;
-            _news = new TaskCompletionSource();
-            await _news.Task.WaitAsync(cancellationToken);
+            _signal = new TaskCompletionSource();
+            await _signal.Task.WaitAsync(cancellationToken);
         }
 
-        Current = _told.Dequeue();
+        Current = _responses.Dequeue();
         return true;
     }
 
-    private async Task BeginAsync()
+    private async Task StartAsync()
     {
         try
         {
-            Tell(await begin(this));
+            Enqueue(await start(this));
         }
-        catch (RpcException trouble)
+        catch (RpcException exception)
         {
-            End(trouble);
+            End(exception);
         }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class RedisClient
 {
     private static readonly RedisScript[] s_scripts =
     [
-        RedisScript.Acquire, RedisScript.Renew, RedisScript.Release, RedisScript.Withdraw, RedisScript.Look, RedisScript.Heartbeat, RedisScript.Leave, RedisScript.Write,
+        RedisScript.Acquire, RedisScript.Renew, RedisScript.Release, RedisScript.Withdraw, RedisScript.ReadState, RedisScript.Heartbeat, RedisScript.Leave, RedisScript.Write,
     ];
 
     private static readonly string[] s_names = ["acquire", "renew", "release", "withdraw", "poll", "heartbeat", "leave", "write"];
@@ -19,7 +19,7 @@ internal sealed class RedisClient
     private readonly SimulatedRedis _server;
     private readonly IDatabase _database;
     private readonly ISubscriber _subscriber;
-    private readonly List<(string Channel, Action<RedisChannel, RedisValue> Heard)> _listeners = [];
+    private readonly List<(string Channel, Action<RedisChannel, RedisValue> Handler)> _listeners = [];
     private EventHandler<ConnectionFailedEventArgs>? _failed;
     private EventHandler<ConnectionFailedEventArgs>? _restored;
     private TaskCompletionSource<RedisResult>? _renewal;
@@ -27,15 +27,15 @@ internal sealed class RedisClient
     public RedisClient(SimulatedRedis server, Connection connection)
     {
         (_server, Connection) = (server, connection);
-        Multiplexer = Answered.By<IConnectionMultiplexer>(OfMultiplexer);
-        _database = Answered.By<IDatabase>(OfDatabase);
-        _subscriber = Answered.By<ISubscriber>(OfSubscriber);
-        connection.Broke += () => _failed?.Invoke(this, null!);
-        connection.CameBack += () =>
+        Multiplexer = MethodProxy.For<IConnectionMultiplexer>(InvokeMultiplexer);
+        _database = MethodProxy.For<IDatabase>(InvokeDatabase);
+        _subscriber = MethodProxy.For<ISubscriber>(InvokeSubscriber);
+        connection.Disconnected += () => _failed?.Invoke(this, null!);
+        connection.Reconnected += () =>
         {
             // StackExchange.Redis resubscribes automatically.
-            foreach (var name in Subscriptions.Wanted)
-                _ = ForgetAboutAsync(connection.AskAsync("subscribe", Subscriptions.Listen(name)));
+            foreach (var name in Subscriptions.Requested)
+                _ = IgnoreFailureAsync(connection.RequestAsync("subscribe", Subscriptions.CreateSubscribeAction(name)));
             _restored?.Invoke(this, null!);
         };
     }
@@ -46,21 +46,21 @@ internal sealed class RedisClient
 
     public Subscriptions Subscriptions { get; } = new();
 
-    public void Hear(string channel, string message)
+    public void OnMessage(string channel, string message)
     {
-        foreach (var (_, heard) in _listeners.Where(l => l.Channel == channel).ToArray())
-            heard(RedisChannel.Literal(channel), message);
+        foreach (var (_, handler) in _listeners.Where(l => l.Channel == channel).ToArray())
+            handler(RedisChannel.Literal(channel), message);
     }
 
-    private object? OfMultiplexer(string method, object?[] with)
+    private object? InvokeMultiplexer(string method, object?[] args)
     {
         switch (method)
         {
             case "add_ConnectionFailed":
-                _failed += (EventHandler<ConnectionFailedEventArgs>)with[0]!;
+                _failed += (EventHandler<ConnectionFailedEventArgs>)args[0]!;
                 return null;
             case "add_ConnectionRestored":
-                _restored += (EventHandler<ConnectionFailedEventArgs>)with[0]!;
+                _restored += (EventHandler<ConnectionFailedEventArgs>)args[0]!;
                 return null;
             default:
                 return method switch
@@ -76,25 +76,25 @@ internal sealed class RedisClient
         }
     }
 
-    private object? OfDatabase(string method, object?[] with) => method switch
+    private object? InvokeDatabase(string method, object?[] args) => method switch
     {
         "get_Database" => 0,
-        "ScriptEvaluateAsync" => EvaluateAsync((byte[])with[0]!, (RedisKey[])with[1]!, (RedisValue[])with[2]!),
-        "HashGetAllAsync" => ReadAsync((RedisKey)with[0]!),
+        "ScriptEvaluateAsync" => EvaluateAsync((byte[])args[0]!, (RedisKey[])args[1]!, (RedisValue[])args[2]!),
+        "HashGetAllAsync" => ReadAsync((RedisKey)args[0]!),
         _ => throw new NotSupportedException(method),
     };
 
-    private object? OfSubscriber(string method, object?[] with)
+    private object? InvokeSubscriber(string method, object?[] args)
     {
-        var channel = ((RedisChannel)with[0]!).ToString();
-        var heard = (Action<RedisChannel, RedisValue>)with[1]!;
+        var channel = ((RedisChannel)args[0]!).ToString();
+        var handler = (Action<RedisChannel, RedisValue>)args[1]!;
         if (method == "SubscribeAsync")
         {
-            _listeners.Add((channel, heard));
-            return AskAsync("subscribe", Subscriptions.Want(channel));
+            _listeners.Add((channel, handler));
+            return RequestAsync("subscribe", Subscriptions.Subscribe(channel));
         }
 
-        return _listeners.Remove((channel, heard)) && Subscriptions.Drop(channel) is { } drop ? AskAsync("unsubscribe", drop) : Task.CompletedTask;
+        return _listeners.Remove((channel, handler)) && Subscriptions.Unsubscribe(channel) is { } drop ? RequestAsync("unsubscribe", drop) : Task.CompletedTask;
     }
 
     private Task<RedisResult> EvaluateAsync(byte[] hash, RedisKey[] keys, RedisValue[] values)
@@ -102,21 +102,21 @@ internal sealed class RedisClient
         var script = Array.FindIndex(s_scripts, s => s.Hash == hash);
         string[] names = [.. keys.Select(k => (string)k!)];
         string[] arguments = [.. values.Select(v => (string)v!)];
-        var answer = AskAsync(s_names[script], () => Result(_server.Run(s_scripts[script], names, arguments)));
-        return Connection.Mistake == WorldMistake.ReplyOfAnEarlierRequest && s_scripts[script] == RedisScript.Renew ? AnyRenewalAsync(answer) : answer;
+        var response = RequestAsync(s_names[script], () => Result(_server.Run(s_scripts[script], names, arguments)));
+        return Connection.Mutant == WorldMutant.ReplyOfAnEarlierRequest && s_scripts[script] == RedisScript.Renew ? MismatchRenewalReplyAsync(response) : response;
     }
 
     private async Task<HashEntry[]> ReadAsync(RedisKey key)
     {
-        var fields = (object[])(await AskAsync("read", () => _server.Do("HGETALL", key!)))!;
+        var fields = (object[])(await RequestAsync("read", () => _server.Execute("HGETALL", key!)))!;
         return [.. fields.Cast<string>().Chunk(2).Select(f => new HashEntry(f[0], f[1]))];
     }
 
-    private async Task<T> AskAsync<T>(string what, Func<T> atServer)
+    private async Task<T> RequestAsync<T>(string operation, Func<T> atServer)
     {
         try
         {
-            return await Connection.AskAsync(what, atServer);
+            return await Connection.RequestAsync(operation, atServer);
         }
         catch (StoreUnavailableException lost)
         {
@@ -127,17 +127,17 @@ internal sealed class RedisClient
     /// <summary>
     /// Implements the mutant that treats the first reply to arrive as the reply to the latest renewal.
     /// </summary>
-    private async Task<RedisResult> AnyRenewalAsync(Task<RedisResult> answer)
+    private async Task<RedisResult> MismatchRenewalReplyAsync(Task<RedisResult> response)
     {
         var newest = _renewal = new TaskCompletionSource<RedisResult>();
-        _ = PassOnAsync();
+        _ = ForwardAsync();
         return await newest.Task;
 
-        async Task PassOnAsync()
+        async Task ForwardAsync()
         {
             try
             {
-                var result = await answer;
+                var result = await response;
                 _renewal.TrySetResult(result);
             }
             catch (RedisException lost)
@@ -147,11 +147,11 @@ internal sealed class RedisClient
         }
     }
 
-    private static async Task ForgetAboutAsync(Task asked)
+    private static async Task IgnoreFailureAsync(Task request)
     {
         try
         {
-            await asked;
+            await request;
         }
         catch (StoreUnavailableException)
         {
@@ -159,29 +159,29 @@ internal sealed class RedisClient
         }
     }
 
-    private static RedisResult Result(object? answer) => answer switch
+    private static RedisResult Result(object? response) => response switch
     {
         long number => RedisResult.Create((RedisValue)number),
         object?[] list => RedisResult.Create(list.Select(Result).ToArray()),
-        _ => RedisResult.Create((RedisValue)(string?)answer),
+        _ => RedisResult.Create((RedisValue)(string?)response),
     };
 
     /// <summary>
     /// Implements a large client interface by dispatching on the method name, because the store uses few of its
     /// members.
     /// </summary>
-    internal class Answered : DispatchProxy
+    internal class MethodProxy : DispatchProxy
     {
-        private Func<string, object?[], object?> _answer = null!;
+        private Func<string, object?[], object?> _handler = null!;
 
-        public static T By<T>(Func<string, object?[], object?> answer)
+        public static T For<T>(Func<string, object?[], object?> handler)
             where T : class
         {
-            var proxy = Create<T, Answered>();
-            ((Answered)(object)proxy)._answer = answer;
+            var proxy = Create<T, MethodProxy>();
+            ((MethodProxy)(object)proxy)._handler = handler;
             return proxy;
         }
 
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => _answer(targetMethod!.Name, args!);
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => _handler(targetMethod!.Name, args!);
     }
 }

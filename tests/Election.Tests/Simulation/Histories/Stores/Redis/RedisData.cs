@@ -8,36 +8,36 @@ namespace AspireElection.Tests.Simulation.Histories;
 internal sealed class RedisData(Func<long> microseconds, Func<string, string, long> publish)
 {
     private readonly Dictionary<string, object> _values = [];
-    private readonly Dictionary<string, long> _ends = [];
+    private readonly Dictionary<string, long> _expiries = [];
 
     /// <summary>
     /// Returns when the key expires, in milliseconds on the server's clock, or null if it does not exist.
     /// </summary>
-    public long? EndOf(string key) => Find<string>(key) is null ? null : _ends.GetValueOrDefault(key, long.MaxValue);
+    public long? ExpiryOf(string key) => Find<string>(key) is null ? null : _expiries.GetValueOrDefault(key, long.MaxValue);
 
     /// <returns>A string, an integer, an array of results or null, as <c>redis.call</c> returns them.</returns>
-    public object? Do(string command, string[] with) => command switch
+    public object? Execute(string command, string[] args) => command switch
     {
         "TIME" => new object[] { Text(microseconds() / 1_000_000), Text(microseconds() % 1_000_000) },
-        "PUBLISH" => publish(with[0], with[1]),
-        "GET" => Find<string>(with[0]),
-        "SET" => Set(with),
-        "DEL" => _values.Remove(with[0]) ? 1L : 0L,
-        "PTTL" => Find<string>(with[0]) is null ? -2L : _ends.TryGetValue(with[0], out var end) ? Math.Max(0, end - Milliseconds) : -1L,
-        "PEXPIRE" => Find<string>(with[0]) is null ? 0L : End(with[0], with[1]),
-        "HGET" => Hash(with[0]).GetValueOrDefault(with[1]),
-        "HMGET" => with[1..].Select(object? (field) => Hash(with[0]).GetValueOrDefault(field)).ToArray(),
-        "HGETALL" => Hash(with[0]).SelectMany(f => new object[] { f.Key, f.Value }).ToArray(),
-        "HLEN" => (long)Hash(with[0]).Count,
-        "HSET" => with[1..].Chunk(2).LongCount(f => Put(Hash(with[0]), f[0], f[1])),
-        "HSETNX" => Hash(with[0]).TryAdd(with[1], with[2]) ? 1L : 0L,
-        "HDEL" => Hash(with[0]).Remove(with[1]) ? 1L : 0L,
-        "HINCRBY" => Add(Hash(with[0]), with[1], Whole(with[2])),
-        "ZADD" => Put(Ranks(with[0]), with[2], Whole(with[1])) ? 1L : 0L,
-        "ZREM" => Ranks(with[0]).Remove(with[1]) ? 1L : 0L,
-        "ZCARD" => (long)Ranks(with[0]).Count,
-        "ZRANK" => Array.IndexOf(Ranked(with[0]), with[1]) is >= 0 and var rank ? (long)rank : null,
-        "ZRANGE" => Ranked(with[0])[(int)Whole(with[1])..(int)Math.Min(Whole(with[2]) + 1, Ranks(with[0]).Count)],
+        "PUBLISH" => publish(args[0], args[1]),
+        "GET" => Find<string>(args[0]),
+        "SET" => Set(args),
+        "DEL" => _values.Remove(args[0]) ? 1L : 0L,
+        "PTTL" => Find<string>(args[0]) is null ? -2L : _expiries.TryGetValue(args[0], out var end) ? Math.Max(0, end - Milliseconds) : -1L,
+        "PEXPIRE" => Find<string>(args[0]) is null ? 0L : SetExpiry(args[0], args[1]),
+        "HGET" => Hash(args[0]).GetValueOrDefault(args[1]),
+        "HMGET" => args[1..].Select(object? (field) => Hash(args[0]).GetValueOrDefault(field)).ToArray(),
+        "HGETALL" => Hash(args[0]).SelectMany(f => new object[] { f.Key, f.Value }).ToArray(),
+        "HLEN" => (long)Hash(args[0]).Count,
+        "HSET" => args[1..].Chunk(2).LongCount(f => Put(Hash(args[0]), f[0], f[1])),
+        "HSETNX" => Hash(args[0]).TryAdd(args[1], args[2]) ? 1L : 0L,
+        "HDEL" => Hash(args[0]).Remove(args[1]) ? 1L : 0L,
+        "HINCRBY" => Add(Hash(args[0]), args[1], ParseInteger(args[2])),
+        "ZADD" => Put(SortedSet(args[0]), args[2], ParseInteger(args[1])) ? 1L : 0L,
+        "ZREM" => SortedSet(args[0]).Remove(args[1]) ? 1L : 0L,
+        "ZCARD" => (long)SortedSet(args[0]).Count,
+        "ZRANK" => Array.IndexOf(Ranked(args[0]), args[1]) is >= 0 and var rank ? (long)rank : null,
+        "ZRANGE" => Ranked(args[0])[(int)ParseInteger(args[1])..(int)Math.Min(ParseInteger(args[2]) + 1, SortedSet(args[0]).Count)],
         _ => throw new NotSupportedException($"The simulated Redis does not implement {command}."),
     };
 
@@ -46,20 +46,20 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
     private T? Find<T>(string key)
         where T : class
     {
-        if (_ends.TryGetValue(key, out var end) && Milliseconds > end)
+        if (_expiries.TryGetValue(key, out var end) && Milliseconds > end)
         {
             _values.Remove(key);
-            _ends.Remove(key);
+            _expiries.Remove(key);
         }
 
         return _values.GetValueOrDefault(key) as T;
     }
 
-    private Dictionary<string, string> Hash(string key) => Found<Dictionary<string, string>>(key);
+    private Dictionary<string, string> Hash(string key) => GetOrCreate<Dictionary<string, string>>(key);
 
-    private Dictionary<string, long> Ranks(string key) => Found<Dictionary<string, long>>(key);
+    private Dictionary<string, long> SortedSet(string key) => GetOrCreate<Dictionary<string, long>>(key);
 
-    private T Found<T>(string key)
+    private T GetOrCreate<T>(string key)
         where T : class, new()
     {
         if (Find<T>(key) is not { } found)
@@ -68,22 +68,22 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
     }
 
     private string[] Ranked(string key) =>
-        [.. Ranks(key).OrderBy(m => m.Value).ThenBy(m => m.Key, StringComparer.Ordinal).Select(m => m.Key)];
+        [.. SortedSet(key).OrderBy(m => m.Value).ThenBy(m => m.Key, StringComparer.Ordinal).Select(m => m.Key)];
 
-    private string? Set(string[] with)
+    private string? Set(string[] args)
     {
-        if (with.Contains("NX") && Find<string>(with[0]) is not null)
+        if (args.Contains("NX") && Find<string>(args[0]) is not null)
             return null;
-        _values[with[0]] = with[1];
-        _ends.Remove(with[0]);
-        if (Array.IndexOf(with, "PX") is > 0 and var px)
-            End(with[0], with[px + 1]);
+        _values[args[0]] = args[1];
+        _expiries.Remove(args[0]);
+        if (Array.IndexOf(args, "PX") is > 0 and var px)
+            SetExpiry(args[0], args[px + 1]);
         return "OK";
     }
 
-    private long End(string key, string milliseconds)
+    private long SetExpiry(string key, string milliseconds)
     {
-        _ends[key] = Milliseconds + Whole(milliseconds);
+        _expiries[key] = Milliseconds + ParseInteger(milliseconds);
         return 1;
     }
 
@@ -96,12 +96,12 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
 
     private static long Add(Dictionary<string, string> hash, string field, long amount)
     {
-        var sum = Whole(hash.GetValueOrDefault(field, "0")) + amount;
+        var sum = ParseInteger(hash.GetValueOrDefault(field, "0")) + amount;
         hash[field] = Text(sum);
         return sum;
     }
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static long Whole(string text) => (long)double.Parse(text, CultureInfo.InvariantCulture);
+    private static long ParseInteger(string text) => (long)double.Parse(text, CultureInfo.InvariantCulture);
 }

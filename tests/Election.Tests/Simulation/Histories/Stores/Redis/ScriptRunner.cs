@@ -34,7 +34,7 @@ internal sealed class ScriptRunner
         _lua.SetGlobal("redis");
     }
 
-    public static ScriptRunner OfThread => t_runner ??= new ScriptRunner();
+    public static ScriptRunner ForCurrentThread => t_runner ??= new ScriptRunner();
 
     public object? Run(string script, RedisData data, string[] keys, string[] arguments)
     {
@@ -51,8 +51,8 @@ internal sealed class ScriptRunner
 
         _lua.RawGetInteger(LuaRegistry.Index, function);
         Check(_lua.PCall(0, 1, 0));
-        var answer = Pop(_lua);
-        return answer;
+        var result = Pop(_lua);
+        return result;
     }
 
     private void Check(LuaStatus status)
@@ -68,7 +68,7 @@ internal sealed class ScriptRunner
             var words = new string[lua.GetTop()];
             for (var i = 0; i < words.Length; i++)
                 words[i] = lua.ToString(i + 1, callMetamethod: false);
-            Push(lua, t_runner!._data!.Do(words[0], words[1..]));
+            Push(lua, t_runner!._data!.Execute(words[0], words[1..]));
             return 1;
         }
         catch (Exception exception)

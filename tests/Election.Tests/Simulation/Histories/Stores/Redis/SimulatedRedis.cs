@@ -13,30 +13,30 @@ internal sealed class SimulatedRedis : Server
     private RedisData _data;
 
     public SimulatedRedis(History history, double rate)
-        : base(history, rate) => _data = NewData();
+        : base(history, rate) => _data = CreateData();
 
-    public override long? LeaseLeft(Term term)
+    public override long? RemainingLease(Term term)
     {
-        var seat = Key(RedisKeys.Seat(term.Election)[0]);
-        return _data.Do("GET", [seat]) is string held && held == $"{term.Token}:{term.Candidate}" && _data.EndOf(seat) * 1000 - Microseconds is > 0 and var left
+        var leaseKey = Key(RedisKeys.LeaseScriptKeys(term.Election)[0]);
+        return _data.Execute("GET", [leaseKey]) is string held && held == $"{term.Token}:{term.Candidate}" && _data.ExpiryOf(leaseKey) * 1000 - Microseconds is > 0 and var left
             ? InTrueTime(left * TimeSpan.TicksPerMicrosecond)
             : null;
     }
 
-    public override IElectionStore NewClient(Connection connection)
+    public override IElectionStore CreateClient(Connection connection)
     {
         var client = new RedisClient(this, connection);
         _clients.Add(client);
         var store = new RedisStore(client.Multiplexer, connection.Host.Clock);
-        return History.Plan.StoreHasNoBounds ? new InterceptedStore(store) { OnRenew = ForEverAsync } : store;
+        return History.Plan.StoreHasNoTimeouts ? new InterceptedStore(store) { OnRenew = RenewWithoutTimeoutAsync } : store;
     }
 
-    public override void Wipe() => Forget("wiped", told: false);
+    public override void Wipe() => LoseData("wiped", notified: false);
 
-    public override void Disconnected(Connection connection)
+    public override void OnDisconnected(Connection connection)
     {
         foreach (var client in _clients.Where(c => c.Connection == connection))
-            client.Subscriptions.Forget();
+            client.Subscriptions.ClearActive();
         if (!connection.Host.IsAlive)
             _clients.RemoveAll(c => c.Connection == connection);
     }
@@ -44,67 +44,67 @@ internal sealed class SimulatedRedis : Server
     /// <summary>Runs a script and reports its effect to the checkers.</summary>
     public object? Run(RedisScript script, string[] keys, string[] arguments)
     {
-        var answer = ScriptRunner.OfThread.Run(script.Text, _data, keys, arguments);
-        if (script == RedisScript.Acquire && answer is object[] and ["granted", string token, _])
+        var result = ScriptRunner.ForCurrentThread.Run(script.Text, _data, keys, arguments);
+        if (script == RedisScript.Acquire && result is object[] and ["granted", string token, _])
         {
-            var known = arguments[5].Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Whole).ToArray();
-            History.Granted(arguments[1], Whole(token), known);
+            var known = arguments[5].Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ParseInteger).ToArray();
+            History.OnGranted(arguments[1], ParseInteger(token), known);
         }
-        else if (script == RedisScript.Release && answer is 1L)
+        else if (script == RedisScript.Release && result is 1L)
         {
-            History.Released(Whole(arguments[2]));
+            History.OnReleased(ParseInteger(arguments[2]));
         }
-        else if (script == RedisScript.Write && answer is 1L)
+        else if (script == RedisScript.Write && result is 1L)
         {
-            History.Recorded(new Term(History.Election, SeatState.Candidate(arguments[1]), Whole(arguments[0])), arguments[2], arguments[3]);
+            History.OnLedgerWrite(new Term(History.Election, LeaseState.ParseCandidateId(arguments[1]), ParseInteger(arguments[0])), arguments[2], arguments[3]);
         }
 
-        return answer;
+        return result;
     }
 
-    public object? Do(string command, params string[] with) => _data.Do(command, with);
+    public object? Execute(string command, params string[] args) => _data.Execute(command, args);
 
-    protected override void Stopped(bool losesData)
+    protected override void OnStopped(bool losesData)
     {
         foreach (var client in _clients)
-            client.Subscriptions.Forget();
+            client.Subscriptions.ClearActive();
         if (losesData)
-            Forget("restarted empty", told: true);
+            LoseData("restarted empty", notified: true);
     }
 
-    private void Forget(string how, bool told)
+    private void LoseData(string cause, bool notified)
     {
-        History.StoreBrokeItsWord(how, told, losesTerm: true);
-        _data = NewData();
-        History.Forgot();
+        History.RecordStateLoss(cause, notified, losesTerm: true);
+        _data = CreateData();
+        History.OnLedgerLost();
     }
 
-    private RedisData NewData() => new(() => Microseconds, Publish);
+    private RedisData CreateData() => new(() => Microseconds, Publish);
 
     private long Publish(string channel, string message)
     {
-        var heard = 0L;
+        var receivers = 0L;
         foreach (var client in _clients)
         {
             if (!client.Subscriptions.Contains(channel))
                 continue;
-            heard++;
-            client.Connection.Tell(() => client.Hear(channel, message));
+            receivers++;
+            client.Connection.Notify(() => client.OnMessage(channel, message));
         }
 
-        return heard;
+        return receivers;
     }
 
     /// <summary>
     /// Turns a renewal that timed out into one that never completes, so that the core must apply its own timeout.
     /// </summary>
-    private static async ValueTask<RenewAnswer> ForEverAsync(Func<ValueTask<RenewAnswer>> renew, CancellationToken cancellationToken)
+    private static async ValueTask<RenewAnswer> RenewWithoutTimeoutAsync(Func<ValueTask<RenewAnswer>> renew, CancellationToken cancellationToken)
     {
         try
         {
             return await renew();
         }
-        catch (StoreUnavailableException unanswered) when (unanswered.InnerException is TimeoutException)
+        catch (StoreUnavailableException exception) when (exception.InnerException is TimeoutException)
         {
             return await new TaskCompletionSource<RenewAnswer>().Task;
         }
@@ -112,5 +112,5 @@ internal sealed class SimulatedRedis : Server
 
     private static string Key(StackExchange.Redis.RedisKey key) => key!;
 
-    private static long Whole(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+    private static long ParseInteger(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 }

@@ -6,34 +6,34 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal sealed class Subscriptions
 {
-    private readonly Dictionary<string, int> _wanted = [];
-    private readonly Dictionary<string, int> _heard = [];
+    private readonly Dictionary<string, int> _requested = [];
+    private readonly Dictionary<string, int> _active = [];
     private readonly Dictionary<string, int> _versions = [];
 
     /// <summary>The distinct channels that the client has requested.</summary>
-    public IEnumerable<string> Wanted => _wanted.Keys;
+    public IEnumerable<string> Requested => _requested.Keys;
 
     /// <summary>Whether the server has any subscription for this connection.</summary>
-    public bool Any => _heard.Count > 0;
+    public bool Any => _active.Count > 0;
 
-    public bool Contains(string name) => _heard.ContainsKey(name);
+    public bool Contains(string name) => _active.ContainsKey(name);
 
     /// <summary>Drops the server-side subscriptions after the connection has closed.</summary>
-    public void Forget() => _heard.Clear();
+    public void ClearActive() => _active.Clear();
 
     /// <summary>Adds a subscriber on the client and returns the action to run on the server.</summary>
-    public Func<bool> Want(string name)
+    public Func<bool> Subscribe(string name)
     {
-        _wanted[name] = _wanted.GetValueOrDefault(name) + 1;
-        return Listen(name);
+        _requested[name] = _requested.GetValueOrDefault(name) + 1;
+        return CreateSubscribeAction(name);
     }
 
-    public Func<bool> Listen(string name)
+    public Func<bool> CreateSubscribeAction(string name)
     {
-        var version = Next(name);
+        var version = NextVersion(name);
         return () =>
         {
-            _heard[name] = Math.Max(_heard.GetValueOrDefault(name), version);
+            _active[name] = Math.Max(_active.GetValueOrDefault(name), version);
             return true;
         };
     }
@@ -42,18 +42,18 @@ internal sealed class Subscriptions
     /// Removes a subscriber on the client. Returns the action to run on the server, or null if other subscribers
     /// remain.
     /// </summary>
-    public Func<bool>? Drop(string name)
+    public Func<bool>? Unsubscribe(string name)
     {
-        if (_wanted[name] > 1)
+        if (_requested[name] > 1)
         {
-            _wanted[name]--;
+            _requested[name]--;
             return null;
         }
 
-        _wanted.Remove(name);
-        var version = Next(name);
-        return () => _heard.GetValueOrDefault(name) < version && _heard.Remove(name);
+        _requested.Remove(name);
+        var version = NextVersion(name);
+        return () => _active.GetValueOrDefault(name) < version && _active.Remove(name);
     }
 
-    private int Next(string name) => _versions[name] = _versions.GetValueOrDefault(name) + 1;
+    private int NextVersion(string name) => _versions[name] = _versions.GetValueOrDefault(name) + 1;
 }

@@ -1,0 +1,14 @@
+namespace AspireElection.AppHost;
+
+/// <summary>Prevents telemetry export from delaying the exit of a process.</summary>
+internal static class TelemetryRetries
+{
+    /// <summary>Disables the in-memory export retries that Aspire enables.</summary>
+    /// <remarks>
+    /// If the endpoint is down, retries delay the exit by 15 s and the process is killed; a worker's graceful
+    /// resignation must not wait for that. No telemetry is lost while the Aspire dashboard starts, because the control
+    /// plane listens on its behalf and holds the requests until it is ready.
+    /// </remarks>
+    public static IResourceBuilder<ProjectResource> WithoutTelemetryRetries(this IResourceBuilder<ProjectResource> project) =>
+        project.WithEnvironment(context => context.EnvironmentVariables.Remove("OTEL_DOTNET_EXPERIMENTAL_OTLP_RETRY"));
+}

@@ -1,0 +1,35 @@
+using AspireElection.Dashboard.Formatting;
+using AspireElection.Dashboard.Timeline;
+using AspireElection.Dashboard.Watching;
+
+namespace AspireElection.Dashboard.Drills;
+
+/// <summary>Formats a drill for display.</summary>
+internal static class DrillText
+{
+    public static string Title(DrillRun drill) => drill switch
+    {
+        { Duration: { } length } => $"{drill.Kind.Title}, {length.TotalSeconds:0} s",
+        { Job: { } job } => $"{drill.Kind.Title}: {job}",
+        _ => drill.Kind.Title,
+    };
+
+    public static string Result(DrillRun drill) => drill switch
+    {
+        { State: DrillState.Asked } => "sending the request…",
+        { State: DrillState.Watched } => "accepted; waiting for the next leader…",
+        { NextLeader: { } next } when next.NodeId == drill.PreviousLeader => $"{next.NodeId} became leader again in term {DisplayFormat.Term(next.Term)}",
+        { NextLeader: { } next } => $"{next.NodeId} became leader in term {DisplayFormat.Term(next.Term)}",
+        _ => drill.Note ?? "",
+    };
+
+    /// <summary>
+    /// Formats the leaderless time from the history, whose entry arrives shortly after the new leader.
+    /// </summary>
+    public static string LeaderlessTime(DrillRun drill, IReadOnlyList<MonitorSnapshot> snapshots) =>
+        drill.NextLeader is { } next
+        && snapshots.FirstOrDefault(p => p.Election == drill.Election) is { } snapshot
+        && PlacedTransition.Place(snapshot.History, snapshot.Leader, DateTimeOffset.MaxValue).LastOrDefault(t => t.Transition.Term == next.Term) is { } placed
+            ? TransitionText.Gap(placed) ?? "unknown"
+            : "–";
+}

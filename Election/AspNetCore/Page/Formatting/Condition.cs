@@ -1,0 +1,26 @@
+using System.ComponentModel;
+
+namespace AspireElection.Dashboard.Formatting;
+
+/// <summary>The condition of an election, from best to worst. The status banner reports the worst one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public enum Condition
+{
+    /// <summary>The election has a leader and no warnings.</summary>
+    Healthy,
+
+    /// <summary>The election has a leader and at least one warning.</summary>
+    Warning,
+
+    /// <summary>The page has not finished its first read.</summary>
+    Loading,
+
+    /// <summary>No node has joined the election.</summary>
+    Empty,
+
+    /// <summary>The election has no leader.</summary>
+    Leaderless,
+
+    /// <summary>The store is unavailable, so the data is stale.</summary>
+    Unreachable,
+}

@@ -1,0 +1,43 @@
+using AspireElection.Dashboard.Timeline;
+using AspireElection.Dashboard.Watching;
+
+namespace AspireElection.Dashboard.Formatting;
+
+/// <summary>
+/// Summarizes an election in one line, for example <c>3 nodes, node-2 has led since 14:03, last failover 12 ms,
+/// graceful</c>.
+/// </summary>
+internal static class HealthSummary
+{
+    public static string Format(MonitorSnapshot snapshot, LeadershipTimeline timeline, DateTimeOffset now)
+    {
+        var unresponsive = snapshot.Members.Count(m => snapshot.IsUnresponsive(m, now));
+        var nodes = DisplayFormat.Count(snapshot.Members.Count, "node", "nodes") + (unresponsive > 0 ? $" ({unresponsive} unresponsive)" : "");
+        return string.Join(", ", [nodes, CurrentLeader(snapshot, timeline.Segments[^1], now), LastFailover(timeline)]);
+    }
+
+    private static string CurrentLeader(MonitorSnapshot snapshot, TimelineSegment last, DateTimeOffset now) => last.Kind switch
+    {
+        // Use the same clock as the status banner, so that the two times agree.
+        SegmentKind.Led when snapshot.Leader is { } leader && leader.Term == last.Term => $"{last.Node} has led since {DisplayFormat.ShortTime(leader.Since, now)}",
+        SegmentKind.Led => $"{last.Node} has led since {DisplayFormat.ShortTime(last.From, now)}",
+        SegmentKind.Leaderless => $"no leader since {DisplayFormat.ShortTime(last.From, now)}",
+        _ => "leader unknown",
+    };
+
+    private static string LastFailover(LeadershipTimeline timeline)
+    {
+        if (timeline.Transitions.LastOrDefault(t => TransitionText.IsFailover(t.Transition)) is not { } last)
+            return "no failovers recorded";
+        var length = TransitionText.Gap(last) ?? "of unknown duration";
+        return $"last failover {length}, " + last.Transition.Reason switch
+        {
+            _ when TransitionText.IsGraceful(last.Transition) => "graceful",
+            "expired" => $"after {last.Transition.PreviousNode ?? "the leader"} stopped renewing its lease",
+            "died" => $"after the process of {last.Transition.PreviousNode ?? "the leader"} exited",
+            "disconnected" => $"after the connection of {last.Transition.PreviousNode ?? "the leader"} closed",
+            "lost" => $"after {last.Transition.PreviousNode ?? "the leader"} lost the lease",
+            _ => "reason unknown",
+        };
+    }
+}

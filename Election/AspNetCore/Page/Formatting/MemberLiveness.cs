@@ -1,0 +1,34 @@
+using AspireElection.Dashboard.Watching;
+
+namespace AspireElection.Dashboard.Formatting;
+
+/// <summary>Determines which members are unresponsive.</summary>
+internal static class MemberLiveness
+{
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Whether a member has missed its heartbeats, which are sent once per lease duration, for two lease durations. The
+    /// age is measured against the newest heartbeat, because the clocks of the store and the page may differ. That
+    /// cannot detect that all members are unresponsive, so the page's clock also counts, with a minute of tolerance.
+    /// </summary>
+    public static bool IsUnresponsive(this MonitorSnapshot snapshot, Member member, DateTimeOffset now)
+    {
+        var timeout = snapshot.LeaseDuration * 2 > MinTimeout ? snapshot.LeaseDuration * 2 : MinTimeout;
+        var knownUntil = snapshot is { Outage: not null, LastResponseAt: { } lastResponseAt } ? lastResponseAt : now;
+        return snapshot.NewestHeartbeat - member.LastHeartbeat > timeout || knownUntil - member.LastHeartbeat > timeout + ClockTolerance;
+    }
+
+    /// <summary>When the leader stopped responding to probes, or null if it responds or never did.</summary>
+    public static DateTimeOffset? UnresponsiveSince(this MonitorSnapshot snapshot, Leader leader) =>
+        snapshot.Liveness is { } liveness && liveness.Term == leader.Term ? liveness.EndedAt : null;
+
+    /// <summary>Whether another responsive candidate could take over from the leader.</summary>
+    public static bool HasOtherCandidates(this MonitorSnapshot snapshot, Leader leader, DateTimeOffset now) =>
+        snapshot.Members.Any(m => m.Role != Role.Observer && m.Id.Incarnation != leader.Incarnation && !snapshot.IsUnresponsive(m, now));
+
+    /// <summary>Whether the election has neither a leader nor a responsive member.</summary>
+    public static bool HasNoLiveNodes(this MonitorSnapshot snapshot, DateTimeOffset now) =>
+        snapshot is { Outage: null, IsComplete: true, Leader: null } && snapshot.Members.All(m => snapshot.IsUnresponsive(m, now));
+}

@@ -1,0 +1,149 @@
+using System.ComponentModel;
+using AspireElection.Dashboard.Watching;
+
+namespace AspireElection.Dashboard.Formatting;
+
+/// <summary>The status of one or all elections, as shown in the status banner.</summary>
+/// <param name="Condition">The condition of the election.</param>
+/// <param name="Headline">The headline of the banner.</param>
+/// <param name="Title">The title of the browser tab: a symbol and a few words.</param>
+/// <param name="Since">When the condition began, or null if unknown.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record StatusSummary(Condition Condition, string Headline, string Title, DateTimeOffset? Since)
+{
+    /// <summary>The text in front of the failover countdown, or null if no failover is expected.</summary>
+    public string? CountdownLabel { get; init; }
+
+    /// <summary>The latest time at which another node takes over, or null if none can.</summary>
+    public DateTimeOffset? FailoverBy { get; init; }
+
+    internal static readonly TimeSpan ExpiryGrace = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>Returns the status of one election.</summary>
+    public static StatusSummary Create(MonitorSnapshot snapshot, TimeProvider clock)
+    {
+        var now = clock.GetUtcNow();
+        var name = snapshot.Election;
+        if (snapshot.Outage is { } outage)
+            return Unreachable(snapshot, outage, now);
+        if (!snapshot.IsComplete)
+            return new(Condition.Loading, $"Loading {name} from the {snapshot.Store} store…", $"… {name}", null);
+        if (snapshot.IsUnused)
+            return new(Condition.Empty, $"No workers have joined {name} yet.", $"○ no workers · {name}", null);
+        if (snapshot.Leader is not { } leader)
+            return Leaderless(snapshot, now);
+        var overdue = -snapshot.LeaseRemaining(clock);
+        return overdue > ExpiryGrace ? Expired(snapshot, leader, now - overdue, now)
+            : snapshot.UnresponsiveSince(leader) is { } unresponsive ? Unresponsive(snapshot, leader, unresponsive + snapshot.LeaseDuration, now - overdue, now)
+            : snapshot.IsRenewalOverdue(clock) ? Suspect(snapshot, leader, "has missed a renewal", "Unless it renews, failover occurs within", now - overdue, now)
+            : HasLeader(snapshot, leader, now);
+    }
+
+    /// <summary>Returns the overall status of several elections, which is that of the worst one.</summary>
+    public static StatusSummary Create(IReadOnlyList<MonitorSnapshot> snapshots, TimeProvider clock)
+    {
+        var all = snapshots.Select(p => Create(p, clock)).ToList();
+        var worst = all.MaxBy(v => v.Condition)!;
+        if (all.Count == 1)
+            return worst;
+        if (worst.Condition == Condition.Healthy)
+        {
+            var newest = all.Max(v => v.Since)!.Value;
+            return new(Condition.Healthy,
+                $"Healthy: all {all.Count} elections have a leader, with no leader change since {DisplayFormat.Time(newest, clock.GetUtcNow())} UTC.",
+                $"✔ {all.Count} elections", newest);
+        }
+
+        var others = all.Count(v => v.Condition != Condition.Healthy) - 1;
+        return others == 0 ? worst : worst with
+        {
+            Headline = $"{worst.Headline} {DisplayFormat.Count(others, "other election needs", "other elections need")} attention too.",
+        };
+    }
+
+    /// <summary>
+    /// The status of a leader that does not respond to probes. Its last renewal preceded the failed probe, so its lease
+    /// expires by <paramref name="latestExpiry"/>. The limit matters because some stores keep reporting a later expiry
+    /// until they revoke the lease.
+    /// </summary>
+    private static StatusSummary Unresponsive(MonitorSnapshot snapshot, Leader leader, DateTimeOffset latestExpiry, DateTimeOffset until, DateTimeOffset now) =>
+        now < latestExpiry + ExpiryGrace ? Suspect(snapshot, leader, "is not responding", "Failover occurs within", until < latestExpiry ? until : latestExpiry, now)
+            : new(
+                Condition.Warning,
+                $"{leader.NodeId}, the leader of {snapshot.Election}, is renewing its lease but not responding to this page.",
+                $"▲ {leader.NodeId} is not responding · {snapshot.Election}",
+                leader.Since);
+
+    private static StatusSummary Suspect(MonitorSnapshot snapshot, Leader leader, string symptom, string countdownLabel, DateTimeOffset until, DateTimeOffset now) => new(
+        Condition.Warning,
+        $"{leader.NodeId}, the leader of {snapshot.Election}, {symptom}.",
+        $"▲ {leader.NodeId} {symptom} · {snapshot.Election}",
+        snapshot.UnresponsiveSince(leader) ?? now)
+    {
+        CountdownLabel = snapshot.HasOtherCandidates(leader, now) ? countdownLabel : "No other candidate is available to take over",
+        FailoverBy = snapshot.HasOtherCandidates(leader, now) ? until : null,
+    };
+
+    private static StatusSummary HasLeader(MonitorSnapshot snapshot, Leader leader, DateTimeOffset now)
+    {
+        var leads = $"{leader.NodeId} has led {snapshot.Election} since {DisplayFormat.Time(leader.Since, now)} UTC";
+        return DescribeWarnings(snapshot, now) is { Length: > 0 } warnings
+            ? new(Condition.Warning, $"{leads}, but {warnings}.", $"▲ {leader.NodeId} leads · {snapshot.Election}", leader.Since)
+            : new(Condition.Healthy, $"Healthy: {leads}.", $"✔ {leader.NodeId} leads · {snapshot.Election}", leader.Since);
+    }
+
+    private static string DescribeWarnings(MonitorSnapshot snapshot, DateTimeOffset now)
+    {
+        var failed = snapshot.Jobs.Where(j => j.State == "failed").Select(j => j.Job).ToList();
+        var unresponsive = snapshot.Members.Where(m => snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)
+            // A restarted node is responsive even if its previous incarnation is still listed.
+            .Except(snapshot.Members.Where(m => !snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)).ToList();
+        string?[] warnings =
+        [
+            failed.Count == 0 ? null : $"the {(failed.Count == 1 ? "job" : "jobs")} {FormatNames(failed)} failed",
+            unresponsive.Count == 0 ? null : $"{FormatNames(unresponsive)} stopped sending heartbeats",
+        ];
+        return string.Join(" and ", warnings.Where(f => f is not null));
+    }
+
+    private static string FormatNames(List<string> names) => names.Count switch
+    {
+        <= 2 => string.Join(" and ", names),
+        _ => $"{names[0]}, {names[1]} and {names.Count - 2} more",
+    };
+
+    private static StatusSummary Expired(MonitorSnapshot snapshot, Leader leader, DateTimeOffset expiredAt, DateTimeOffset now)
+    {
+        var unresponsiveSince = snapshot.UnresponsiveSince(leader);
+        return new(
+            Condition.Leaderless,
+            $"{snapshot.Election} has had no leader since {DisplayFormat.Time(unresponsiveSince ?? expiredAt, now)} UTC: "
+                + (unresponsiveSince is null ? $"the lease of {leader.NodeId} expired." : $"{leader.NodeId} is not responding."),
+            $"✖ no leader · {snapshot.Election}",
+            unresponsiveSince ?? expiredAt);
+    }
+
+    private static StatusSummary Leaderless(MonitorSnapshot snapshot, DateTimeOffset now)
+    {
+        var vacancy = snapshot.Vacancy!;
+        var since = $"{(vacancy.IsLowerBound ? "at least " : "")}{DisplayFormat.Time(vacancy.Since, now)} UTC";
+        var reason = snapshot.HasNoLiveNodes(now) ? ": no workers are running."
+            : vacancy.PreviousLeader is not { } last ? "."
+            : vacancy.Released ? $": {last.NodeId} released the lease."
+            : $": {last.NodeId} lost the lease.";
+        return new(Condition.Leaderless, $"{snapshot.Election} has had no leader since {since}{reason}",
+            $"✖ no leader · {snapshot.Election}", vacancy.Since);
+    }
+
+    private static StatusSummary Unreachable(MonitorSnapshot snapshot, StoreOutage outage, DateTimeOffset now)
+    {
+        var since = DisplayFormat.Time(outage.Since, now);
+        return new(
+            Condition.Unreachable,
+            snapshot.LastResponseAt is null
+                ? $"The leader of {snapshot.Election} is unknown: the {snapshot.Store} store has been unavailable since the election page started at {since} UTC."
+                : $"The leader of {snapshot.Election} is unknown: the {snapshot.Store} store has been unavailable since {since} UTC.",
+            $"? {snapshot.Store} unavailable · {snapshot.Election}",
+            outage.Since);
+    }
+}

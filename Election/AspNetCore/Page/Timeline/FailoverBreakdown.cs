@@ -1,0 +1,64 @@
+using System.ComponentModel;
+using AspireElection.History;
+
+namespace AspireElection.Dashboard.Timeline;
+
+/// <summary>The phases of a failover or handover as the new leader measured them, laid out as one bar.</summary>
+/// <param name="Transition">The leader change.</param>
+/// <param name="Phases">The phases in chronological order.</param>
+/// <param name="TotalMs">The total duration of the phases, in milliseconds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record FailoverBreakdown(PlacedTransition Transition, IReadOnlyList<FailoverPhase> Phases, double TotalMs)
+{
+    private const int MaxPhases = 12;
+    private const double MaxMs = 1e9;
+
+    /// <summary>Returns the breakdown of the last failover, or null if there has been none.</summary>
+    public static FailoverBreakdown? OfLast(LeadershipTimeline timeline)
+    {
+        if (timeline.Transitions.LastOrDefault(t => TransitionText.IsFailover(t.Transition)) is not { } last)
+            return null;
+        // Store entries are untrusted, so the values and the number of steps are limited.
+        var steps = last.Transition.Steps.Where(s => s.Ms is >= 0 and <= MaxMs).Take(MaxPhases).ToList();
+        var total = steps.Sum(s => s.Ms);
+        var phases = new List<FailoverPhase>();
+        var elapsed = 0.0;
+        foreach (var step in steps)
+        {
+            phases.Add(new FailoverPhase(step, total > 0 ? 100 * elapsed / total : 0, total > 0 ? 100 * step.Ms / total : 0));
+            elapsed += step.Ms;
+        }
+
+        return new FailoverBreakdown(last, phases, total);
+    }
+}
+
+/// <summary>One phase in the bar of a failover.</summary>
+/// <param name="Step">The measured step.</param>
+/// <param name="Left">The left edge, in percent.</param>
+/// <param name="Width">The width, in percent.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record FailoverPhase(TransitionStep Step, double Left, double Width)
+{
+    /// <summary>The CSS class of the phase.</summary>
+    public string CssClass => Step.Name switch
+    {
+        "silence" => "silence",
+        "drain" => "drain",
+        "release" => "release",
+        "grant" => "grant",
+        "first job" => "first-job",
+        _ => "other",
+    };
+
+    /// <summary>The description of the phase, shown as a tooltip.</summary>
+    public string Description => Step.Name switch
+    {
+        "silence" => "From the previous leader's last sign of life until it had to step down",
+        "drain" => "From the stop signal until the previous leader finished its work",
+        "release" => "Until the lease was released",
+        "grant" => "Until the new leader acquired the lease",
+        "first job" => "Until the new leader started its first job",
+        _ => "",
+    };
+}

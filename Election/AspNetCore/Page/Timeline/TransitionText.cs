@@ -1,0 +1,68 @@
+using System.ComponentModel;
+using AspireElection.Dashboard.Formatting;
+using AspireElection.History;
+
+namespace AspireElection.Dashboard.Timeline;
+
+/// <summary>Formats a leader change for display.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class TransitionText
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    /// <summary>Whether the previous leader handed over deliberately instead of failing.</summary>
+    public static bool IsGraceful(Transition transition) => transition.Reason is "resigned" or "preempted" or "stopped" or "released";
+
+    /// <summary>Whether the transition replaced a leader, which the first one does not.</summary>
+    public static bool IsFailover(Transition transition) => transition.Reason != "first";
+
+    /// <summary>
+    /// Formats the leaderless time as <c>7.3 s</c>, as <c>at least 7.3 s</c>, or as <c>up to 2.0 s</c> if the lower
+    /// bound is close to zero. Returns null if the time is unknown.
+    /// </summary>
+    public static string? Gap(PlacedTransition placed) => placed.Gap is not { } gap ? null
+        : !placed.IsAtLeast ? ShortDuration(gap)
+        : gap >= Second || placed.MaxGap is not { } max ? $"at least {ShortDuration(gap)}"
+        : $"up to {ShortDuration(max)}";
+
+    /// <summary>Describes how the previous term ended, for example <c>node-1 resigned</c>.</summary>
+    public static string DescribeEnding(Transition transition)
+    {
+        var previous = transition.PreviousNode ?? "an unknown leader";
+        return transition.Reason switch
+        {
+            "first" => "no earlier leader is recorded",
+            "resigned" => $"{previous} resigned",
+            "released" => $"{previous} released the lease",
+            "preempted" => $"{previous} yielded to a higher-priority candidate",
+            "stopped" => $"{previous} shut down and handed over",
+            "expired" => $"{previous} stopped renewing its lease",
+            "died" => $"the process of {previous} exited",
+            "disconnected" => $"the connection of {previous} closed",
+            "lost" => $"{previous} lost the lease",
+            _ when transition.PreviousNode is null => "the previous leader is unknown",
+            _ => $"the term of {previous} ended for an unknown reason",
+        };
+    }
+
+    /// <summary>Describes a leader change, for example <c>node-1 resigned; node-2 took over after 12 ms</c>.</summary>
+    public static string Describe(PlacedTransition placed)
+    {
+        var transition = placed.Transition;
+        if (!IsFailover(transition))
+            return $"{transition.Node} became the first leader on record";
+        var verb = transition.Node == transition.PreviousNode ? "became leader again" : "took over";
+        return $"{DescribeEnding(transition)}; {transition.Node} {verb} after {Gap(placed) ?? "an unknown time"}";
+    }
+
+    /// <summary>
+    /// Formats a short duration: in milliseconds below a second, and in tenths of a second below a minute.
+    /// </summary>
+    public static string ShortDuration(TimeSpan length) => length.TotalMilliseconds switch
+    {
+        0 => "0 ms",
+        < 1 => "less than 1 ms",
+        >= 1000 and < 59_950 => FormattableString.Invariant($"{length.TotalSeconds:0.0} s"),
+        var milliseconds => DisplayFormat.Milliseconds(milliseconds),
+    };
+}

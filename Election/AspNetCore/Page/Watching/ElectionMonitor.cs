@@ -1,0 +1,278 @@
+using AspireElection.History;
+using AspireElection.Jobs;
+
+namespace AspireElection.Dashboard.Watching;
+
+/// <summary>
+/// Maintains the latest snapshot of one election by reading the store without joining the election. The page renders
+/// the snapshot and therefore never waits for the store.
+/// </summary>
+internal sealed class ElectionMonitor(string election, string kind, TimeProvider clock, ChangeSignal changed, ViewerActivity viewers, ILogger logger)
+{
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxUpdateInterval = TimeSpan.FromSeconds(15);
+
+    /// <summary>The largest plausible amount by which the store's clock can be ahead of this one.</summary>
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
+
+    /// <summary>
+    /// Slightly more than the render interval. If less than this remains of a lease, its renewal is rendered
+    /// immediately, or the bar could reach zero before the next regular rendering.
+    /// </summary>
+    private static readonly TimeSpan RenderMargin = TimeSpan.FromSeconds(1.2);
+
+    /// <summary>
+    /// The delays between history reads after a leader change. The entry is written about 10 ms after the change, or
+    /// 100 ms on a busy machine, and is updated when the first job runs. The last delay repeats.
+    /// </summary>
+    private static readonly TimeSpan[] HistoryDelays =
+        [.. new[] { 0.1, 0.2, 0.2, 0.2, 0.2, 0.3, 1, 4, 15 }.Select(TimeSpan.FromSeconds)];
+
+    private readonly DateTimeOffset _startedAt = clock.GetUtcNow();
+    private readonly Lock _gate = new();
+    private readonly TimedReader _reads = new(ReadTimeout);
+    private readonly TimedReader _historyReads = new(ReadTimeout);
+    private readonly ChangeSignal _leaderChanged = new();
+    private readonly ObservedHistory _history = new();
+    private MonitorSnapshot _snapshot = new(election, kind);
+    private bool _leaseRead;
+    private bool _listsRead;
+    private bool _historyRead;
+    private string? _leaseError;
+    private string? _listError;
+
+    public MonitorSnapshot Snapshot => Volatile.Read(ref _snapshot);
+
+    public Task RunAsync(IElectionStore store, CancellationToken stopping) =>
+        Task.WhenAll(ObserveAsync(store, stopping), ReadAsync(store, stopping), ReadHistoryAsync(store, stopping));
+
+    /// <summary>Records the result of probing the leader of a term.</summary>
+    public void RecordProbe(long term, DateTimeOffset sentAt, ProbeResult result)
+    {
+        bool isUrgent;
+        lock (_gate)
+        {
+            var before = _snapshot;
+            var after = before with { Liveness = LeaderLiveness.After(before.Liveness, term, sentAt, result) };
+            if (after.Liveness is { EndedAt: { } end })
+                _history.MarkUnresponsive(after.Liveness.Term, end);
+            else
+                _history.MarkResponsive(term);
+            isUrgent = IsUrgent(before, after);
+            Volatile.Write(ref _snapshot, after);
+        }
+
+        if (isUrgent)
+            changed.Raise();
+    }
+
+    private async Task ObserveAsync(IElectionStore store, CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            // An observation can fail silently, so it is restarted whenever an expected update is overdue.
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+            timeout.CancelAfter(ReadTimeout);
+            var hasObserved = false;
+            try
+            {
+                await foreach (var observation in store.ObserveAsync(election, timeout.Token))
+                {
+                    hasObserved = true;
+                    var leader = Snapshot.Leader?.Term;
+                    Apply(p => p.With(new StoreTime(store, clock).FromStore(observation), clock), ref _leaseError, ref _leaseRead);
+                    if (Snapshot.Leader?.Term != leader)
+                        _leaderChanged.Raise();
+                    timeout.CancelAfter(TimeUntilOverdue());
+                }
+            }
+            catch (OperationCanceledException) when (hasObserved || stopping.IsCancellationRequested)
+            {
+                continue;
+            }
+            catch (Exception exception)
+            {
+                RecordError(exception, ref _leaseError);
+            }
+
+            await DelayAsync(GracePeriod, stopping);
+        }
+    }
+
+    private async Task ReadAsync(IElectionStore store, CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            try
+            {
+                var (members, jobs) = await _reads.ReadAsync(
+                    async timeout => (await store.ListAsync(election, timeout), await JobState.ReadAllAsync(store, election, timeout)),
+                    stopping);
+                // A heartbeat far in the future is discarded, because it would make all other members look
+                // unresponsive.
+                var latest = clock.GetUtcNow() + MaxClockSkew;
+                members = WithoutOldIncarnations([.. members.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
+                Apply(p => p with { Members = members, Jobs = jobs }, ref _listError, ref _listsRead);
+            }
+            catch (Exception exception)
+            {
+                if (!stopping.IsCancellationRequested)
+                    RecordError(exception, ref _listError);
+            }
+
+            try
+            {
+                await viewers.DelayAsync(ReadInterval, stopping);
+            }
+            catch (OperationCanceledException)
+            {
+                // The loop condition handles cancellation.
+            }
+        }
+    }
+
+    private async Task ReadHistoryAsync(IElectionStore store, CancellationToken stopping)
+    {
+        var reads = 0;
+        while (!stopping.IsCancellationRequested)
+        {
+            var change = _leaderChanged.Next;
+            // After a failure, use the regular interval instead of the short delays, to spare a recovering store.
+            var delay = ReadInterval;
+            try
+            {
+                var history = await _historyReads.ReadAsync(timeout => Transition.ReadAllAsync(store, election, timeout), stopping);
+                ApplyHistory(p => p with { History = _history.Merge(history), LostUpToTerm = _history.LostUpToTerm, HistoryError = null });
+                delay = HistoryDelays[Math.Min(reads++, HistoryDelays.Length - 1)];
+            }
+            catch (Exception exception)
+            {
+                if (!stopping.IsCancellationRequested)
+                    ApplyHistory(p => p with { HistoryError = StoreOutage.Describe(kind, exception) });
+                reads = 0;
+            }
+
+            try
+            {
+                await ChangeSignal.WaitAsync(change, delay, stopping);
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                // The loop condition handles cancellation.
+            }
+
+            if (change.IsCompleted)
+                reads = 0;
+        }
+    }
+
+    /// <summary>
+    /// Applies the result of a history read. The history is informational, so it affects neither the status of the
+    /// election nor whether the store counts as available.
+    /// </summary>
+    private void ApplyHistory(Func<MonitorSnapshot, MonitorSnapshot> change)
+    {
+        bool isUrgent;
+        lock (_gate)
+        {
+            _historyRead = true;
+            var before = _snapshot;
+            var after = change(before) with { IsComplete = _leaseRead && _listsRead };
+            isUrgent = IsUrgent(before, after) || after.HistoryError != before.HistoryError || !AreSame(before.History, after.History);
+            Volatile.Write(ref _snapshot, after);
+        }
+
+        if (isUrgent)
+            changed.Raise();
+    }
+
+    /// <summary>
+    /// Whether a change must be rendered immediately. Members and jobs wait for the next regular rendering: with many
+    /// elections, rendering after every read would resend the page at the maximum rate.
+    /// </summary>
+    private bool IsUrgent(MonitorSnapshot before, MonitorSnapshot after) =>
+        after.Outage != before.Outage || after.IsComplete != before.IsComplete
+        || after.Liveness?.UnresponsiveSince != before.Liveness?.UnresponsiveSince
+        || after.Leader?.Term != before.Leader?.Term || after.Vacancy != before.Vacancy
+        || (after.LeaseEndsAt != before.LeaseEndsAt && before.LeaseRemaining(clock) < RenderMargin);
+
+    private static bool AreSame(IReadOnlyList<Transition> one, IReadOnlyList<Transition> other) =>
+        one.Count == other.Count
+        && one.Zip(other).All(p => p.First with { Steps = p.Second.Steps } == p.Second && p.First.Steps.SequenceEqual(p.Second.Steps));
+
+    /// <summary>
+    /// Removes the previous incarnations of restarted nodes, which are those with no heartbeat since the newest
+    /// incarnation joined.
+    /// </summary>
+    private static IReadOnlyList<Member> WithoutOldIncarnations(IReadOnlyList<Member> members)
+    {
+        var joined = members.GroupBy(m => m.Id.NodeId, StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Max(m => m.Joined), StringComparer.Ordinal);
+        return joined.Count == members.Count ? members : [.. members.Where(m => m.Joined == joined[m.Id.NodeId] || m.LastHeartbeat > joined[m.Id.NodeId])];
+    }
+
+    private TimeSpan TimeUntilOverdue()
+    {
+        if (Snapshot.Leader is null)
+            return MaxUpdateInterval;
+        var left = Snapshot.LeaseRemaining(clock);
+        return left <= TimeSpan.Zero ? GracePeriod : left > MaxUpdateInterval ? MaxUpdateInterval : left + GracePeriod;
+    }
+
+    private void Apply(Func<MonitorSnapshot, MonitorSnapshot> change, ref string? error, ref bool hasRead)
+    {
+        bool isUrgent;
+        lock (_gate)
+        {
+            error = null;
+            hasRead = true;
+            var now = clock.GetUtcNow();
+            var before = _snapshot;
+            var isAvailable = _leaseError is null && _listError is null;
+            var after = change(before) with
+            {
+                IsComplete = _leaseRead && _listsRead && _historyRead,
+                LastResponseAt = now,
+                Outage = isAvailable ? null : before.Outage,
+            };
+            if (before.Outage is not null && isAvailable)
+                PageLog.StoreRecovered(logger, kind, election, (now - before.Outage.Since).TotalSeconds);
+            isUrgent = IsUrgent(before, after);
+            Volatile.Write(ref _snapshot, after);
+        }
+
+        if (isUrgent)
+            changed.Raise();
+    }
+
+    private void RecordError(Exception exception, ref string? error)
+    {
+        bool isUrgent;
+        lock (_gate)
+        {
+            error = StoreOutage.Describe(kind, exception);
+            var before = _snapshot;
+            if (before.Outage is null)
+                PageLog.StoreUnavailable(logger, kind, election, error);
+            var after = before with { Outage = new StoreOutage(before.Outage?.Since ?? before.LastResponseAt ?? _startedAt, error) };
+            isUrgent = IsUrgent(before, after);
+            Volatile.Write(ref _snapshot, after);
+        }
+
+        if (isUrgent)
+            changed.Raise();
+    }
+
+    private async Task DelayAsync(TimeSpan delay, CancellationToken stopping)
+    {
+        try
+        {
+            await Task.Delay(delay, clock, stopping);
+        }
+        catch (OperationCanceledException)
+        {
+            // The caller's loop condition handles cancellation.
+        }
+    }
+}

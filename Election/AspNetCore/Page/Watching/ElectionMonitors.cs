@@ -1,0 +1,44 @@
+namespace AspireElection.Dashboard.Watching;
+
+/// <summary>Runs a monitor for each election on the page, for the lifetime of the host.</summary>
+internal sealed class ElectionMonitors : BackgroundService
+{
+    private readonly IReadOnlyList<ElectionMonitor> _monitors;
+    private readonly Func<string, IElectionStore> _storeOf;
+
+    /// <param name="settings">The settings that name the elections.</param>
+    /// <param name="storeOf">
+    /// Returns the store of an election. It must not block or throw if the server is unavailable. The store is not
+    /// disposed by this class.
+    /// </param>
+    /// <param name="clock">The clock for lease times and ages.</param>
+    /// <param name="logger">Logs when a store becomes unavailable and when it recovers.</param>
+    public ElectionMonitors(
+        PageSettings settings, Func<string, IElectionStore> storeOf, TimeProvider clock, ILogger<ElectionMonitors> logger)
+    {
+        _storeOf = storeOf;
+        Viewers = new ViewerActivity(clock, TimeSpan.FromSeconds(30));
+        _monitors = [.. settings.Elections.Select(e => new ElectionMonitor(e, settings.StoreKindOf(e), clock, Changed, Viewers, logger))];
+    }
+
+    /// <summary>
+    /// Limits frequent polling to times when the page has viewers. Otherwise every application that maps the page would
+    /// query the store every second indefinitely.
+    /// </summary>
+    public ViewerActivity Viewers { get; }
+
+    /// <summary>Raised when a snapshot has changed.</summary>
+    public ChangeSignal Changed { get; } = new();
+
+    public IReadOnlyList<MonitorSnapshot> Snapshots => [.. _monitors.Select(w => w.Snapshot)];
+
+    /// <summary>Returns the latest snapshot of an election.</summary>
+    public MonitorSnapshot SnapshotOf(string election) => _monitors.Select(w => w.Snapshot).First(p => p.Election == election);
+
+    /// <summary>Records the result of probing the leader of an election.</summary>
+    public void RecordProbe(string election, long term, DateTimeOffset sentAt, ProbeResult result) =>
+        _monitors.First(w => w.Snapshot.Election == election).RecordProbe(term, sentAt, result);
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(_monitors.Select(w => w.RunAsync(_storeOf(w.Snapshot.Election), stoppingToken)));
+}

@@ -1,0 +1,47 @@
+using System.ComponentModel;
+
+namespace AspireElection.Dashboard.Watching;
+
+/// <summary>Whether a leader responds to the page's probes. Times are from the page's clock.</summary>
+/// <param name="Term">The term of the leader.</param>
+/// <param name="RespondedAt">When the last successful probe was sent.</param>
+/// <param name="HasConfirmedLeadership">
+/// Whether the node has confirmed that it is the leader. Only then does a later denial count as a failed probe.
+/// </param>
+/// <param name="UnresponsiveSince">When the first failed probe was sent, or null while the leader responds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record LeaderLiveness(long Term, DateTimeOffset RespondedAt, bool HasConfirmedLeadership, DateTimeOffset? UnresponsiveSince)
+{
+    /// <summary>
+    /// The estimated time at which the leader stopped, accurate to half a probe interval, or null while it responds.
+    /// </summary>
+    public DateTimeOffset? EndedAt => UnresponsiveSince is { } failedAt ? RespondedAt + (failedAt - RespondedAt) / 2 : null;
+
+    /// <summary>
+    /// Returns the state after another probe. Failures of a leader that has never responded are ignored, because it may
+    /// be unreachable only from the page.
+    /// </summary>
+    internal static LeaderLiveness? After(LeaderLiveness? before, long term, DateTimeOffset sentAt, ProbeResult result)
+    {
+        var known = before?.Term == term ? before : null;
+        var hasConfirmed = known?.HasConfirmedLeadership == true || result == ProbeResult.Leader;
+        if (result == ProbeResult.NoResponse || (result == ProbeResult.NotLeader && hasConfirmed))
+            return known is null ? before : known with { UnresponsiveSince = known.UnresponsiveSince ?? sentAt };
+        return new LeaderLiveness(term, sentAt, hasConfirmed, null);
+    }
+}
+
+/// <summary>The result of probing a node.</summary>
+internal enum ProbeResult
+{
+    /// <summary>The node did not respond.</summary>
+    NoResponse,
+
+    /// <summary>The node is the leader.</summary>
+    Leader,
+
+    /// <summary>
+    /// The node is not the leader of its first election, which is the only one that the probe covers.
+    /// </summary>
+    NotLeader,
+}

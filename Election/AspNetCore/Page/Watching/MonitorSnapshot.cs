@@ -1,0 +1,90 @@
+using System.ComponentModel;
+using AspireElection.History;
+using AspireElection.Jobs;
+
+namespace AspireElection.Dashboard.Watching;
+
+/// <summary>An immutable snapshot of the latest known state of one election.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record MonitorSnapshot(string Election, string Store)
+{
+    /// <summary>The last observed leader, or null if there is none.</summary>
+    public Leader? Leader { get; init; }
+
+    /// <summary>The current period without a leader. Null while there is a leader and before the first read.</summary>
+    public Vacancy? Vacancy { get; init; }
+
+    /// <summary>The vacancy that preceded the current leader, if the page observed one.</summary>
+    public Vacancy? PreviousVacancy { get; init; }
+
+    /// <summary>When the lease expires, as a timestamp of the page's monotonic clock.</summary>
+    public long LeaseEndsAt { get; init; }
+
+    /// <summary>The longest remaining lease time observed in this term, which estimates the lease duration.</summary>
+    public TimeSpan LeaseDuration { get; init; }
+
+    /// <summary>When the last renewal was observed, as a timestamp of the page's monotonic clock.</summary>
+    public long RenewedAt { get; init; }
+
+    /// <summary>The longest interval between two renewals in this term, or zero before the first renewal.</summary>
+    public TimeSpan RenewalInterval { get; init; }
+
+    /// <summary>The result of probing the leader, or null if no leader has ever responded.</summary>
+    public LeaderLiveness? Liveness { get; init; }
+
+    public IReadOnlyList<Member> Members
+    {
+        get;
+        init
+        {
+            field = value;
+            NewestHeartbeat = value.Count == 0 ? default : value.Max(m => m.LastHeartbeat);
+        }
+    } = [];
+
+    /// <summary>
+    /// The most recent heartbeat of any member. It is cached because computing it for each member would take quadratic
+    /// time.
+    /// </summary>
+    public DateTimeOffset NewestHeartbeat { get; private init; }
+
+    public IReadOnlyList<JobState> Jobs { get; init; } = [];
+
+    /// <summary>The transitions that the leaders recorded, one per term, in ascending order.</summary>
+    public IReadOnlyList<Transition> History { get; init; } = [];
+
+    /// <summary>
+    /// The newest term that the store has lost and the page still remembers, or 0 if nothing was lost.
+    /// </summary>
+    public long LostUpToTerm { get; init; }
+
+    /// <summary>Why the history is missing or out of date, or null if it is current.</summary>
+    public string? HistoryError { get; init; } = "it has not been read yet";
+
+    /// <summary>When the store last responded, or null if it never has.</summary>
+    public DateTimeOffset? LastResponseAt { get; init; }
+
+    public StoreOutage? Outage { get; init; }
+
+    /// <summary>
+    /// Whether the lease, the members and the jobs have been read at least once, and a read of the history has been
+    /// attempted.
+    /// </summary>
+    public bool IsComplete { get; init; }
+
+    /// <summary>Whether the store has no record of any node ever joining the election.</summary>
+    public bool IsUnused => Leader is null && Vacancy is not { PreviousLeader: not null } && Members.Count == 0 && Jobs.Count == 0 && History.Count == 0;
+
+    public bool IsLedBy(Member member) =>
+        Leader?.Matches(member.Id) == true;
+
+    /// <summary>Returns at most <paramref name="max"/> jobs, sorted by name. Failed jobs are selected first.</summary>
+    public IReadOnlyList<JobState> FirstJobs(int max) =>
+        Jobs.Count <= max ? Jobs : [.. Jobs.OrderBy(j => j.State != "failed").Take(max).OrderBy(j => j.Job, StringComparer.Ordinal)];
+
+    /// <summary>
+    /// Returns the first <paramref name="max"/> members, plus the leader if it is further down. Members are sorted by
+    /// priority, but any of them can be the leader.
+    /// </summary>
+    public IEnumerable<Member> FirstMembers(int max) => Members.Where((member, index) => index < max || IsLedBy(member));
+}

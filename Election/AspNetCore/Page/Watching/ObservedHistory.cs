@@ -1,0 +1,56 @@
+using AspireElection.History;
+
+namespace AspireElection.Dashboard.Watching;
+
+/// <summary>
+/// The history of an election as the page has observed it. It retains entries that the store has lost, and refines gaps
+/// with the time at which a leader stopped responding to probes.
+/// </summary>
+internal sealed class ObservedHistory
+{
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(500);
+
+    private readonly Dictionary<long, DateTimeOffset> _ends = [];
+    private IReadOnlyList<Transition> _observed = [];
+
+    /// <summary>The newest term whose entry the store has lost, or 0 if nothing was lost.</summary>
+    public long LostUpToTerm { get; private set; }
+
+    /// <summary>Records when the leader of a term stopped responding.</summary>
+    public void MarkUnresponsive(long term, DateTimeOffset at)
+    {
+        _ends[term] = at;
+        if (_ends.Count > Transition.Kept)
+            _ends.Remove(_ends.Keys.Min());
+    }
+
+    /// <summary>Records that the leader of a term is responding.</summary>
+    public void MarkResponsive(long term) => _ends.Remove(term);
+
+    /// <summary>Merges the store's current history with the entries that it has lost.</summary>
+    public IReadOnlyList<Transition> Merge(IReadOnlyList<Transition> stored)
+    {
+        var kept = stored.Select(t => t.Term).ToHashSet();
+        var oldest = stored.Count == 0 ? long.MaxValue : stored[0].Term;
+        // A full log evicts its oldest entries, which does not count as data loss.
+        var lost = _observed.Where(t => !kept.Contains(t.Term) && (LostUpToTerm >= t.Term || stored.Count < Transition.Kept / 2 || t.Term > oldest)).ToList();
+        LostUpToTerm = lost.Count == 0 ? 0 : lost[^1].Term;
+        return _observed = [.. lost.Concat(stored.Select(RefineGap)).OrderBy(t => t.Term).TakeLast(Transition.Kept)];
+    }
+
+    /// <summary>
+    /// Makes a gap exact if the page saw the previous leader stop responding. The new leader can record only a lower
+    /// and an upper bound.
+    /// </summary>
+    private Transition RefineGap(Transition transition)
+    {
+        if (transition is not { IsAtLeast: true, LeaderlessMs: { } min } || !_ends.TryGetValue(transition.PreviousTerm, out var end))
+            return transition;
+        var max = min + transition.SilenceMs;
+        var gap = (transition.At - end).TotalMilliseconds;
+        // The two times come from different clocks, so a result outside the recorded bounds is ignored.
+        return gap >= min - Tolerance.TotalMilliseconds && gap <= max + Tolerance.TotalMilliseconds
+            ? transition with { LeaderlessMs = Math.Round(Math.Max(gap, min)), IsAtLeast = false }
+            : transition;
+    }
+}

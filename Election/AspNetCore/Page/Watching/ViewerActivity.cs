@@ -1,0 +1,43 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Dashboard.Watching;
+
+/// <summary>Tracks whether the page has viewers. Each view counts for <paramref name="activeFor"/>.</summary>
+internal sealed class ViewerActivity(TimeProvider clock, TimeSpan activeFor)
+{
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(15);
+
+    private readonly ChangeSignal _viewed = new();
+    private long _activeUntil = long.MinValue;
+
+    public void RecordView()
+    {
+        Volatile.Write(ref _activeUntil, clock.After(activeFor));
+        _viewed.Raise();
+    }
+
+    /// <summary>Waits until the page has a viewer. Returns immediately if it already has one.</summary>
+    public async Task WaitForViewerAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var viewed = _viewed.Next;
+            if (clock.GetTimestamp() < Volatile.Read(ref _activeUntil))
+                return;
+            await viewed.WaitAsync(stopping);
+        }
+    }
+
+    /// <summary>
+    /// Delays the next store read: for <paramref name="activeInterval"/> if the page has viewers, otherwise for a
+    /// longer interval that ends early on the next view.
+    /// </summary>
+    public async Task DelayAsync(TimeSpan activeInterval, CancellationToken stopping)
+    {
+        var viewed = _viewed.Next;
+        if (clock.GetTimestamp() < Volatile.Read(ref _activeUntil))
+            await Task.Delay(activeInterval, clock, stopping);
+        else
+            await ChangeSignal.WaitAsync(viewed, IdleInterval, stopping);
+    }
+}

@@ -1,0 +1,89 @@
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using AspireElection.Stores.Files;
+
+namespace AspireElection.Failover;
+
+/// <summary>
+/// A Unix socket that listens for as long as this process lives, so that the kernel notifies connected processes of the
+/// same user when it exits. It accepts no connection and sends no data. An owner file next to it identifies the
+/// process, for followers that start watching after the exit.
+/// </summary>
+/// <remarks>
+/// The socket's name is the prefix of each incarnation's nonce, which every store already records. Linux only, because
+/// the owner is verified through <c>/proc</c>.
+/// </remarks>
+internal static class LivenessSocket
+{
+    /// <summary>The length of a socket name, and of a nonce without that prefix.</summary>
+    public const int Length = 12;
+
+    private const int Backlog = 4096;
+
+    /// <summary>The files of exited processes are evidence of their exit, so only the oldest are deleted.</summary>
+    private const int MaxRetainedProcesses = 500;
+
+    /// <summary>Never closed. The static reference keeps it from being finalized.</summary>
+    private static readonly Lazy<(string Name, Socket Socket)?> Own = new(Open);
+
+    /// <summary>
+    /// The name of this process's socket. If null, other nodes wait for this process's leases to expire.
+    /// </summary>
+    public static string? Name => Own.Value?.Name;
+
+    /// <summary>Extracts the socket name from an incarnation. Null if it has none, as in earlier releases.</summary>
+    public static string? NameIn(string incarnation) =>
+        incarnation[(incarnation.LastIndexOf('.') + 1)..] is { Length: 2 * Length } nonce && nonce.All(char.IsAsciiHexDigitLower) ? nonce[..Length] : null;
+
+    public static UnixDomainSocketEndPoint EndPointOf(string name) => new(Path.Combine(Folder, name));
+
+    /// <summary>Reads the socket's owner file. Null if the owner is not visible from this process.</summary>
+    public static ProcessIdentity? OwnerOf(string name)
+    {
+        try
+        {
+            // The leader usually runs on another machine, and an exception would slow down every handover.
+            return File.Exists(OwnerFilePath(name)) ? ProcessIdentity.Parse(File.ReadAllText(OwnerFilePath(name))) : null;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    internal static string OwnerFilePath(string name) => Path.Combine(Folder, name + ".process");
+
+    private static string Folder => Path.Combine(Path.GetTempPath(), $"aspire-election-alive-{Environment.UserName}");
+
+    private static (string Name, Socket Socket)? Open()
+    {
+        if (!OperatingSystem.IsLinux())
+            return null;
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            PrivateFolder.Ensure(Folder);
+            DeleteOldFiles();
+            var name = RandomNumberGenerator.GetHexString(Length, lowercase: true);
+            socket.Bind(EndPointOf(name));
+            socket.Listen(Backlog);
+            File.WriteAllText(OwnerFilePath(name), ProcessIdentity.Of(Environment.ProcessId).ToString());
+            return (name, socket);
+        }
+        catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException or StoreUnavailableException or ArgumentException)
+        {
+            // The folder is unusable, or its path is too long for a socket. Failover then waits for the lease.
+            socket.Dispose();
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Deletes the oldest files. If one belongs to a live process, its followers merely wait for the lease instead.
+    /// </summary>
+    private static void DeleteOldFiles()
+    {
+        foreach (var file in new DirectoryInfo(Folder).EnumerateFiles().OrderByDescending(f => f.LastWriteTimeUtc).Skip(2 * MaxRetainedProcesses).ToList())
+            file.Delete();
+    }
+}

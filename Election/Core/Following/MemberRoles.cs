@@ -1,0 +1,28 @@
+namespace AspireElection;
+
+/// <summary>
+/// Corrects the roles in a member list with the observed lease. A crashed leader is listed as the leader until it is
+/// removed, and a new one only from its next heartbeat, so the raw list shows two leaders or none after a failover.
+/// </summary>
+internal static class MemberRoles
+{
+    /// <param name="members">The members as of their last heartbeats.</param>
+    /// <param name="self">This node.</param>
+    /// <param name="role">This node's current role.</param>
+    /// <param name="term">The term that this node observes.</param>
+    /// <param name="leader">The current leader, which may be this node.</param>
+    public static IReadOnlyList<Member> Reconcile(IReadOnlyList<Member> members, CandidateId self, Role role, long term, Leader? leader)
+    {
+        // Metrics call this for every election of the process, so avoid a copy if nothing needs correcting.
+        return members.All(m => ReferenceEquals(Corrected(m), m)) ? members : [.. members.Select(Corrected)];
+
+        Member Corrected(Member member) =>
+            member.Id == self ? With(member, role, term)
+            : leader?.Matches(member.Id) == true ? With(member, Role.Leader, leader.Term)
+            : member.Role == Role.Leader ? With(member, Role.Follower, member.Term)
+            : member;
+    }
+
+    private static Member With(Member member, Role role, long term) =>
+        member.Role == role && member.Term == term ? member : member with { Role = role, Term = term };
+}

@@ -1,0 +1,196 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.History;
+
+/// <summary>
+/// Records the history of one term: the transition that started it and the handover note for its successor.
+/// </summary>
+internal sealed class TermRecorder(
+    Leadership leadership, ILedger ledger, ElectionDurations times, TimeProvider clock, SemaphoreSlim throttle, ILogger logger)
+{
+    private const int MaxAttempts = 5;
+
+    private readonly TaskCompletionSource<TimeSpan> _firstJobStarted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _gate = new();
+    private (DateTimeOffset At, long Timestamp)? _drainStart;
+    private bool _ended;
+
+    public Leadership Leadership => leadership;
+
+    public void OnJobsStarted() => _firstJobStarted.TrySetResult(clock.GetElapsedTime(leadership.Succession.LeadingSince));
+
+    /// <summary>
+    /// Starts recording. If <paramref name="awaitsJobs"/> is true, the transition includes the time until the first job
+    /// starts.
+    /// </summary>
+    public void Start(bool awaitsJobs, ElectionThreads threads)
+    {
+        leadership.Resigning.UnsafeRegister(_ => OnResigning(threads), null);
+        leadership.Lost.UnsafeRegister(_ => OnEnded(threads), null);
+        // Serialize a note now so that JIT compilation does not delay the real one during a handover.
+        _ = CreateNote(LossReason.Resigned, null).ToJson();
+        _ = threads.Start(() => RecordAsync(awaitsJobs));
+    }
+
+    private async Task RecordAsync(bool awaitsJobs)
+    {
+        try
+        {
+            var facts = await ReadFactsAsync();
+            if (facts.ToTransition() is { IsUnplanned: true } unplanned)
+                LogFailover(unplanned);
+            if (!awaitsJobs || !_firstJobStarted.Task.IsCompleted)
+                await AppendAsync(facts);
+            if (!awaitsJobs)
+                return;
+            var firstJob = await _firstJobStarted.Task;
+            // The previous leader's note may have arrived while the jobs were starting.
+            if (facts.Succession.Previous is { } previous && (facts.HandoverNote?.Term != previous.Term || facts.HandoverNote.DrainMs is null))
+                facts = facts with { HandoverNote = await ReadNoteAsync() };
+            await AppendAsync(facts with { FirstJob = firstJob });
+        }
+        catch (StaleTermException)
+        {
+            // A newer term has written, so this term is over. Its successor records what it observed.
+        }
+        catch (OperationCanceledException) when (leadership.Lost.IsCancellationRequested)
+        {
+            // The term ended before its first job started or before the store responded.
+        }
+        catch (Exception exception)
+        {
+            ElectionLog.HistoryNotWritten(logger, leadership.Term.Election, leadership.Token, exception);
+        }
+    }
+
+    private void LogFailover(Transition transition)
+    {
+        // The end of a session does not show whether the leader crashed or had been frozen, so the gap is measured from
+        // the end of the session.
+        var (ending, gap) = leadership.Succession.SinceSessionEnded is { Ticks: > 0 } since
+            ? ("lost its database session", FormattableString.Invariant($"{since.TotalSeconds:0.00} s after that"))
+            : (transition.EndingDescription, transition.GapDescription);
+        ElectionLog.TookOver(logger, transition.PreviousNode!, ending, leadership.Term.Candidate.NodeId, leadership.Term.Election, leadership.Token, gap);
+    }
+
+    private async Task<TransitionFacts> ReadFactsAsync()
+    {
+        var note = await ReadNoteAsync();
+        // Reading the whole history on every takeover is expensive, and unnecessary if this node observed the previous
+        // leader.
+        var logged = leadership.Succession.Previous is null
+            ? (await CallWithRetryAsync(t => ledger.ReadLogAsync(leadership.Term.Election, Transition.Log, t))).Select(Transition.FromJson).OfType<Transition>().LastOrDefault()
+            : null;
+        return new TransitionFacts(leadership.Term, leadership.Since, times.LeaseDuration, leadership.Succession, note, logged, null);
+    }
+
+    private async Task<HandoverNote?> ReadNoteAsync() =>
+        HandoverNote.Newest(await CallWithRetryAsync(t => ledger.ReadAsync(leadership.Term.Election, HandoverNote.Key, t)));
+
+    private Task<bool> AppendAsync(TransitionFacts facts) => CallWithRetryAsync(async t =>
+    {
+        await ledger.AppendAsync(leadership.Term, Transition.Log, facts.ToTransition().ToJson(), Transition.Kept, t);
+        return true;
+    });
+
+    /// <summary>
+    /// Calls the store with retries while the term lasts. A lost response can duplicate an entry, which readers
+    /// tolerate.
+    /// </summary>
+    private async Task<T> CallWithRetryAsync<T>(Func<CancellationToken, ValueTask<T>> operation)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await CallOnceAsync(operation, leadership.Lost);
+            }
+            catch (Exception exception) when (exception is not StaleTermException && attempt < MaxAttempts && !leadership.Lost.IsCancellationRequested)
+            {
+                await Task.Delay(times.RetryPeriod, clock, leadership.Lost);
+            }
+        }
+    }
+
+    private async Task<T> CallOnceAsync<T>(Func<CancellationToken, ValueTask<T>> operation, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(times.LeaseDuration, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        await throttle.WaitAsync(linked.Token);
+        try
+        {
+            // The outer timeout protects against a store that ignores its cancellation token.
+            return await operation(linked.Token).WithTimeout(times.LeaseDuration, clock, cancellationToken);
+        }
+        finally
+        {
+            throttle.Release();
+        }
+    }
+
+    /// <summary>
+    /// Writes the first note on another thread, so that the synchronous part of the store call does not delay other
+    /// cancellation callbacks.
+    /// </summary>
+    private void OnResigning(ElectionThreads threads)
+    {
+        lock (_gate)
+        {
+            // If the term has already ended, possibly on another thread, the final note covers everything.
+            if (_ended || leadership.EndedBecause is not null)
+                return;
+            _drainStart = (clock.GetUtcNow(), clock.GetTimestamp());
+            _ = threads.Start(() => WriteNoteAsync(HandoverNote.Key, leadership.StopReason, null));
+        }
+    }
+
+    private void OnEnded(ElectionThreads threads)
+    {
+        _firstJobStarted.TrySetCanceled();
+        lock (_gate)
+        {
+            _ended = true;
+            double? drained = _drainStart is { } drainStart ? clock.GetElapsedTime(drainStart.Timestamp).TotalMilliseconds : null;
+            _ = threads.Start(() => WriteNoteAsync(HandoverNote.EndKey, leadership.EndedBecause, drained));
+        }
+    }
+
+    private HandoverNote CreateNote(LossReason? reason, double? drained) => new(
+        leadership.Token, leadership.Term.Candidate.NodeId, (reason ?? LossReason.Lost).ToString().ToLowerInvariant(), _drainStart?.At ?? leadership.EndedAt ?? clock.GetUtcNow(), drained);
+
+    private async Task WriteNoteAsync(string key, LossReason? reason, double? drained)
+    {
+        var note = CreateNote(reason, drained);
+        // A leader whose trust window expired has usually lost its store connection, but only it knows exactly when it
+        // stepped down, so it retries.
+        for (var attemptsLeft = reason == LossReason.Expired ? MaxAttempts : 1; attemptsLeft > 0; attemptsLeft--)
+        {
+            try
+            {
+                await CallOnceAsync(
+                    async t =>
+                    {
+                        await ledger.WriteAsync(leadership.Term, key, note.ToJson(), t);
+                        return true;
+                    },
+                    CancellationToken.None);
+                return;
+            }
+            catch (StaleTermException)
+            {
+                // The next term has already written and recorded its own observation.
+                return;
+            }
+            catch (Exception exception)
+            {
+                // The store is unavailable, or was disposed during shutdown.
+                if (attemptsLeft == 1)
+                    ElectionLog.NoteNotWritten(logger, leadership.Term.Election, leadership.Token, exception);
+                else
+                    await Task.Delay(times.RetryPeriod, clock);
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Writes the state of one job to the ledger during one term.</summary>
+internal sealed class JobStateWriter(string job, Leadership leadership, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
+    private long _nextProgress;
+
+    /// <summary>
+    /// Writes a start or progress update without retrying, because the run matters more than its status.
+    /// </summary>
+    public async Task TryWriteAsync(JobState state)
+    {
+        if (await WriteAsync(JobState.KeyPrefix + job, state.ToJson()) is { } error)
+            ElectionLog.JobStateNotWritten(logger, job, leadership.Term.Election, error);
+    }
+
+    public async Task ReportAsync(JobState running, double progress)
+    {
+        if (clock.GetTimestamp() < Interlocked.Read(ref _nextProgress))
+            return;
+        Interlocked.Exchange(ref _nextProgress, clock.After(ProgressInterval));
+        await TryWriteAsync(running with { Progress = progress });
+    }
+
+    /// <summary>
+    /// Writes the result of a run, retrying for as long as the term lasts. Retries stop when the next run is due,
+    /// because that run's result includes this one.
+    /// </summary>
+    /// <param name="state">The state after the run.</param>
+    /// <param name="runs">The most recent runs, including this one.</param>
+    /// <param name="versions">The versions that succeeded, if they have to be recorded; otherwise, null.</param>
+    /// <param name="nextAt">The timestamp at which the next run is due.</param>
+    /// <param name="stopping">Canceled if there will be no next run.</param>
+    public async Task WriteResultAsync(JobState state, IReadOnlyList<PastRun> runs, IReadOnlyList<string>? versions, long nextAt, CancellationToken stopping)
+    {
+        (string Key, string Value)[] pending =
+        [
+            (JobState.KeyPrefix + job, state.ToJson()),
+            (JobState.KeyPrefix + job + PastRun.KeySuffix, PastRun.ToJson(runs)),
+        ];
+        if (versions is not null)
+            pending = [.. pending, (JobState.KeyPrefix + job + JobRecord.VersionsSuffix, JobRecord.ToJson(versions))];
+        var isLogged = false;
+        while (true)
+        {
+            // Write concurrently, because some stores batch concurrent writes.
+            var errors = await Task.WhenAll(pending.Select(l => WriteAsync(l.Key, l.Value)));
+            if (errors.OfType<Exception>().FirstOrDefault() is not { } error)
+                return;
+            pending = [.. pending.Where((_, i) => errors[i] is not null)];
+            if (!isLogged)
+                ElectionLog.JobStateNotWritten(logger, job, leadership.Term.Election, error);
+            isLogged = true;
+            if (error is StaleTermException or ArgumentException || !leadership.IsTrusted || (!stopping.IsCancellationRequested && clock.GetTimestamp() >= nextAt))
+                return;
+            await PauseAsync(nextAt);
+        }
+    }
+
+    /// <summary>Returns the exception, or null if the write succeeded.</summary>
+    private async Task<Exception?> WriteAsync(string key, string value)
+    {
+        try
+        {
+            await ledger.WriteAsync(leadership.Term, key, value, leadership.Lost);
+            return null;
+        }
+        catch (Exception exception)
+        {
+            if (exception is StaleTermException)
+                ElectionTelemetry.StaleWriteRefused(leadership.Term, "ledger");
+            return exception;
+        }
+    }
+
+    private async Task PauseAsync(long nextAt)
+    {
+        var remaining = clock.Until(nextAt);
+        try
+        {
+            await Task.Delay((remaining > TimeSpan.Zero && remaining < retryPeriod ? remaining : retryPeriod).ForTimer(), clock, leadership.Lost);
+        }
+        catch (OperationCanceledException)
+        {
+            // The term has ended, which the next attempt detects.
+        }
+    }
+}

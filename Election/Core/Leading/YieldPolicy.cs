@@ -1,0 +1,33 @@
+using AspireElection.Timing;
+
+namespace AspireElection;
+
+/// <summary>
+/// Decides when a leader yields to a candidate with a higher priority, and how long it waits after resigning.
+/// </summary>
+internal sealed class YieldPolicy(CandidateId self, MemberHeartbeat heartbeat, LeaseObserver observer, ElectionDurations times, TimeProvider clock)
+{
+    /// <summary>Whether a live candidate has a strictly higher priority.</summary>
+    /// <remarks>
+    /// Always false during the first lease duration of a term. That candidate may have just resigned and not be
+    /// campaigning yet, and leadership would then move back and forth.
+    /// </remarks>
+    public bool HasPreferredCandidate(LeaderLoop leaderLoop, int priority) =>
+        clock.GetElapsedTime(leaderLoop.StartedAt) > times.LeaseDuration + times.RetryPeriod &&
+        heartbeat.Alive.Any(m => m.Priority > priority && m.Role is Role.Follower or Role.Candidate);
+
+    /// <summary>
+    /// After an explicit resignation, stays out of the election for one lease duration if there are other candidates.
+    /// They may have resigned too, or be partitioned, so the wait ends if the lease stays free for a retry period.
+    /// </summary>
+    public async Task HoldOffAsync(Campaign campaign)
+    {
+        if (!heartbeat.Recent.Any(m => m.Id != self && m.Role != Role.Observer) && !await heartbeat.HasNewcomerAsync(self))
+            return;
+        var end = clock.After(times.LeaseDuration);
+        while (!campaign.IsStopped && clock.Until(end) > TimeSpan.Zero && !(observer.FreeFor > times.RetryPeriod))
+            await campaign.PauseAsync(Min(clock.Until(end), times.RetryPeriod / 2));
+    }
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+}

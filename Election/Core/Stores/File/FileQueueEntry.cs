@@ -1,0 +1,87 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Files;
+
+/// <summary>
+/// A candidate's entry in the file store's queue. It keeps a waiter file open, and reads the latest term when the
+/// folder changes and once per retry period.
+/// </summary>
+internal sealed class FileQueueEntry(ILeaseFolder folder, TermFiles terms, WaitQueue queue, TimeProvider clock, Candidacy candidacy) : IQueueEntry
+{
+    private IDisposable? _subscription;
+    private ILeaseFile? _waiterFile;
+    private LastTerm? _last;
+    private long _pollAt = long.MaxValue;
+    private bool _wasNotified;
+    private bool _wasRefused;
+
+    public WakeSignal Wake { get; } = new(clock, candidacy.LeaseDuration / 10);
+
+    public async ValueTask EnterAsync(CancellationToken cancellationToken)
+    {
+        _subscription = folder.Listen(() =>
+        {
+            _wasNotified = true;
+            Wake.Set();
+        });
+        _waiterFile = await queue.EnterAsync(candidacy);
+    }
+
+    public async ValueTask<AcquireWindow> GetAcquireWindowAsync(CancellationToken cancellationToken)
+    {
+        // The candidate that won the race needs a moment to write its term.
+        if (Interlocked.Exchange(ref _wasRefused, false))
+            return AcquireWindow.NotYet(clock.After(AcquireWindow.GetReservation(candidacy.LeaseDuration) / 10));
+        var isPoll = !Interlocked.Exchange(ref _wasNotified, false) && clock.GetTimestamp() >= _pollAt;
+        if (!await folder.ExistsAsync(_waiterFile!.Name))
+        {
+            // The store was wiped.
+            _waiterFile.Dispose();
+            _waiterFile = await queue.EnterAsync(candidacy);
+        }
+
+        var last = await terms.ReadLatestAsync();
+        if (isPoll && !last.IsSameAs(_last))
+            folder.RestartListening();
+        (_last, _pollAt) = (last, clock.After(candidacy.RetryPeriod));
+        if (last.Record is { Released: false })
+            candidacy.Saw(last.ToSighting(clock));
+        return await CreateWindowAsync(last, _waiterFile.Name);
+    }
+
+    public async ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken)
+    {
+        var grant = await terms.TryAcquireAsync(_last!, candidacy);
+        _wasRefused = grant is null;
+        return grant;
+    }
+
+    public ValueTask LeaveAsync(WaitOutcome outcome)
+    {
+        _subscription?.Dispose();
+        _waiterFile?.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    private async ValueTask<AcquireWindow> CreateWindowAsync(LastTerm last, string waiterName)
+    {
+        var lostUntil = candidacy.LostUntil(clock, token => last.Record?.Token == token);
+        if (lostUntil > long.MinValue)
+            lostUntil = candidacy.LostUntil(clock, (await terms.TokensAsync()).Contains);
+        var successor = last.Record is { Released: true } ? last.Record.Successor : null;
+        if (last.Number == 0 || successor == waiterName)
+            return new AcquireWindow(long.MinValue, lostUntil, RecheckAt: _pollAt);
+
+        // The candidate also waits out its own term. Such a file comes from an attempt that failed halfway, or was
+        // written late into a folder that had been emptied. Either way, the holder of the previous term may have just
+        // renewed.
+        var leaseDuration = last.Record?.Lease ?? candidacy.LeaseDuration;
+        var reservation = AcquireWindow.GetReservation(leaseDuration);
+        var reserved = successor is not null && await queue.IsAliveAsync(successor) ? reservation : TimeSpan.Zero;
+        var freeAt = last.SeenAt + (last.Record is { Released: true } ? reserved : leaseDuration).ToTicksOf(clock);
+        // The queue does not need to be ranked until the lease is free.
+        return clock.GetTimestamp() < freeAt
+            ? AcquireWindow.NotYet(Math.Min(freeAt, _pollAt))
+            : new AcquireWindow(freeAt, lostUntil, await queue.CountAheadAsync(waiterName, successor), reservation / 5, _pollAt);
+    }
+}

@@ -1,0 +1,45 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace AspireElection.Telemetry;
+
+/// <summary>
+/// Wraps the application's logger and suppresses its exceptions. Otherwise a logging failure, such as a full disk,
+/// would permanently stop a node's heartbeat or observer loop, or abort its shutdown.
+/// </summary>
+internal sealed class NonThrowingLogger : ILogger
+{
+    private readonly ILogger _logger;
+
+    private NonThrowingLogger(ILogger logger) => _logger = logger;
+
+    public static ILogger Wrap(ILogger? logger) => logger is null or NullLogger ? NullLogger.Instance : new NonThrowingLogger(logger);
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => _logger.BeginScope(state);
+
+    public bool IsEnabled(LogLevel logLevel)
+    {
+        try
+        {
+            return _logger.IsEnabled(logLevel);
+        }
+        catch (Exception)
+        {
+            // There is nowhere to report a failure of the logger itself.
+            return false;
+        }
+    }
+
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        try
+        {
+            _logger.Log(logLevel, eventId, state, exception, formatter);
+        }
+        catch (Exception)
+        {
+            // Drop the message so that the election keeps running.
+        }
+    }
+}

@@ -1,0 +1,196 @@
+using System.Diagnostics.CodeAnalysis;
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Etcd;
+
+/// <summary>
+/// A follower's entry in the etcd queue, which consists of a key with a lease and a watch on the preceding key. At the
+/// head of the queue, it yields to higher-priority candidates and then acquires the term.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "LeaveAsync disposes the watch and is always called.")]
+internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, LeaseCache cache, Candidacy candidacy) : IQueueEntry
+{
+    private readonly TimeSpan _timeout = RequestTimeout.ForLease(candidacy.LeaseDuration);
+    private readonly QueueHead _head = new(client, clock, candidacy);
+    private long _leaseId;
+    private string _key = string.Empty;
+    private long _created;
+    private long _renewedAt;
+    private long? _blockedUntil;
+    private Predecessor? _predecessor;
+    private LeaseSnapshot? _snapshot;
+    private bool _isDesignated;
+
+    public WakeSignal Wake { get; } = new(clock, candidacy.LeaseDuration / 10);
+
+    /// <summary>The acquired lease, or null until it is granted.</summary>
+    public HeldLease? Held { get; private set; }
+
+    /// <summary>When the next keep-alive is due. A waiting candidate sends fewer than two per lease duration.</summary>
+    private long RenewAt => _renewedAt + (candidacy.LeaseDuration * 0.6).ToTicksOf(clock);
+
+    public async ValueTask EnterAsync(CancellationToken cancellationToken)
+    {
+        cache.Listen(Wake);
+        (_leaseId, _renewedAt) = await client.GrantAsync(candidacy.LeaseDuration, cancellationToken);
+        _key = EtcdKeys.QueueEntry(candidacy.Election, _leaseId);
+    }
+
+    /// <summary>
+    /// Checks whether the lease can be acquired. It only rereads the queue once the awaited event has occurred.
+    /// </summary>
+    public async ValueTask<AcquireWindow> GetAcquireWindowAsync(CancellationToken cancellationToken)
+    {
+        if (_snapshot is null)
+            return await EvaluateAsync(await JoinAsync(cancellationToken), cancellationToken);
+        if (clock.GetTimestamp() >= RenewAt)
+            _renewedAt = await client.KeepAliveAsync(_leaseId, _timeout, cancellationToken) ?? throw CreateLeaseLostError();
+        if (_predecessor is { } predecessor)
+        {
+            if (!predecessor.IsGone && predecessor.IsWatched)
+                return AcquireWindow.NotYet(RenewAt);
+            predecessor.Dispose();
+            _predecessor = null;
+            if (!predecessor.IsGone)
+                return WaitUntil(clock.After(candidacy.RetryPeriod));
+        }
+
+        return _blockedUntil is { } until && clock.GetTimestamp() < until
+            ? WaitUntil(until)
+            : await EvaluateAsync(await ReadAsync(cancellationToken), cancellationToken);
+    }
+
+    public async ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken)
+    {
+        Held = _isDesignated
+            ? new HeldLease(client, clock, candidacy, _snapshot!.Term!, _renewedAt, _snapshot, previousTermReleased: true)
+            : await WriteTermAsync(_snapshot!, cancellationToken);
+        return Held?.Grant;
+    }
+
+    /// <summary>
+    /// Removes the key and releases any term that it holds unintentionally. If the server is unreachable, the key
+    /// expires with its lease.
+    /// </summary>
+    public async ValueTask LeaveAsync(WaitOutcome outcome)
+    {
+        cache.StopListening(Wake);
+        _predecessor?.Dispose();
+        if (outcome == WaitOutcome.Granted || _leaseId == 0)
+            return;
+        try
+        {
+            // The candidate may have just been designated as successor, or have acquired a term whose response was
+            // lost.
+            var snapshot = LeaseSnapshot.Of(await client.ExecuteAsync(Txn.Of(LeaseSnapshot.Operations(candidacy.Election, limit: 1)), CancellationToken.None, RequestTimeout.Cleanup));
+            if (OwnsTerm(snapshot))
+                await client.ExecuteAsync(snapshot.Term!.CreateRelease(candidacy.Election), CancellationToken.None, RequestTimeout.Cleanup);
+            await client.RevokeAsync(_leaseId);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The server is unavailable. The lease is no longer renewed, so it will expire.
+        }
+    }
+
+    private async ValueTask<AcquireWindow> EvaluateAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
+    {
+        (_snapshot, _isDesignated) = (snapshot, IsDesignated(snapshot));
+        if (_isDesignated)
+            return AcquireWindow.Now;
+        if (snapshot.Queue.LastOrDefault(p => p.Created < _created) is { } predecessor)
+        {
+            _predecessor = new Predecessor(client, cache, predecessor, snapshot.Revision, Wake);
+            return AcquireWindow.NotYet(RenewAt);
+        }
+
+        if (_head.ShouldYield(snapshot))
+            return await EvaluateAsync(await RequeueAsync(snapshot, cancellationToken), cancellationToken);
+        _blockedUntil = await _head.BlockedUntilAsync(snapshot, _timeout, cancellationToken);
+        return _blockedUntil is { } until ? WaitUntil(until) : AcquireWindow.Now;
+    }
+
+    private AcquireWindow WaitUntil(long until) => AcquireWindow.NotYet(Math.Min(until, RenewAt));
+
+    private async ValueTask<LeaseSnapshot> JoinAsync(CancellationToken cancellationToken)
+    {
+        // The key contains the lease ID, so an existing key was written by a request whose response was lost.
+        var join = new Txn().IfCreated(_key, 0)
+            .Then([Txn.Put(_key, QueueRecord.ValueOf(candidacy), _leaseId), .. LeaseSnapshot.Operations(candidacy.Election)])
+            .Else([Txn.Get(_key), .. LeaseSnapshot.Operations(candidacy.Election)]);
+        var snapshot = Observe(LeaseSnapshot.Of(await client.ExecuteAsync(join, cancellationToken, _timeout), 1));
+        // These keys are left over from attempts that this same incarnation has abandoned.
+        var orphans = snapshot.Queue.Where(p => p.Candidate == candidacy.Id && p.Key != _key).ToList();
+        if (orphans.Count == 0)
+            return snapshot;
+        await client.ExecuteAsync(Txn.Of(orphans.Select(o => Txn.Delete(o.Key))), cancellationToken, _timeout);
+        return await ReadAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Reads the election state and renews this entry's lease. A term's trust window starts at this renewal.
+    /// </summary>
+    private async ValueTask<LeaseSnapshot> ReadAsync(CancellationToken cancellationToken)
+    {
+        var (response, renewedAt) = await client.ExecuteAndKeepAliveAsync(Txn.Of(LeaseSnapshot.Operations(candidacy.Election)), _leaseId, _timeout, cancellationToken);
+        _renewedAt = renewedAt ?? throw CreateLeaseLostError();
+        return Observe(LeaseSnapshot.Of(response));
+    }
+
+    private LeaseSnapshot Observe(LeaseSnapshot snapshot)
+    {
+        cache.Update(snapshot);
+        candidacy.Saw(cache.Latest.Sighting);
+        _created = snapshot.Queue.FirstOrDefault(p => p.Key == _key)?.Created ?? throw CreateLeaseLostError();
+        return snapshot;
+    }
+
+    /// <summary>
+    /// Returns whether the previous leader designated this candidate as its successor, in which case nothing needs to
+    /// be written. A watch event does not prove this, because a stalled member delivers events late. A read together
+    /// with a renewal of this entry's lease does.
+    /// </summary>
+    /// <returns>
+    /// False also if the term is unsafe: its token is not above all that this candidate has seen, or a term that the
+    /// server lost may still be in its trust window. The candidate then acquires a new term, as if it had not been
+    /// designated.
+    /// </returns>
+    private bool IsDesignated(LeaseSnapshot snapshot) =>
+        OwnsTerm(snapshot) && snapshot.First?.Key == _key && snapshot.Term!.Token > candidacy.HighestTokenOfOthers && _head.LostUntil(snapshot.Term) is null;
+
+    private bool OwnsTerm(LeaseSnapshot snapshot) =>
+        snapshot.Term is { Released: false } term && term.Key == _key && term.Created == _created && term.Holder == candidacy.Id;
+
+    private async ValueTask<LeaseSnapshot> RequeueAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
+    {
+        // This takes two transactions, because one cannot both delete and put a key. A term that was handed to this
+        // candidate is released, because it would block the next one.
+        var leave = OwnsTerm(snapshot) ? snapshot.Term!.CreateRelease(candidacy.Election) : new Txn().IfCreated(_key, _created).Then(Txn.Delete(_key));
+        await client.ExecuteAsync(leave, cancellationToken, _timeout);
+        return await JoinAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Acquires the term. It also writes the fence, so earlier terms are fenced off by the grant itself rather than by
+    /// the new leader's first write.
+    /// </summary>
+    private async ValueTask<HeldLease?> WriteTermAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
+    {
+        var token = FencingToken.Next(snapshot.First!.TokenAfter(snapshot.Term) - 1, candidacy.HighestToken, client.Time.Microseconds);
+        var term = new TermRecord(
+            token, candidacy.Id, candidacy.Address, client.Time.Now, _key, _created, _leaseId,
+            EtcdLease.ToSeconds(candidacy.LeaseDuration), snapshot.Term?.FirstToken ?? token, Released: false);
+        var termKey = EtcdKeys.Term(candidacy.Election);
+        var acquire = new Txn().IfCreated(_key, _created).IfModified(termKey, snapshot.TermModified)
+            .Then(Txn.Put(termKey, term.ToString()), Txn.Put(EtcdKeys.Fence(candidacy.Election), new Fence(token, candidacy.Id).ToString()))
+            .Else(Txn.Get(termKey), Txn.Get(_key));
+        var response = await client.ExecuteAsync(acquire, cancellationToken, _timeout);
+        // An earlier request, whose response was lost, may already have written the term.
+        return response.Content.Succeeded || (response.KeyOf(0).Value == term.ToString() && response.KeyOf(1).Created == _created)
+            ? new HeldLease(client, clock, candidacy, term, _renewedAt, snapshot, previousTermReleased: snapshot.Term is { Released: true } ? true : null)
+            : null;
+    }
+
+    private StoreUnavailableException CreateLeaseLostError() =>
+        client.CreateError("no longer has this candidate's lease, which expired or was revoked; campaigning again");
+}

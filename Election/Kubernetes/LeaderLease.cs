@@ -1,0 +1,116 @@
+namespace AspireElection.Stores.Kubernetes;
+
+/// <summary>Acquires, renews and releases the leader Lease of one election.</summary>
+/// <remarks>
+/// Every write is conditional on the version that was read, so only one of two competing candidates succeeds. Each
+/// waiter measures expiry on its own clock from when it first saw a version. That is later than the holder sent the
+/// version, so the holder's trust window ends first.
+/// </remarks>
+internal sealed class LeaderLease(LeaseApi api, string election, LeaseCache cache, MembersLease members, WaitQueue queue)
+{
+    /// <summary>An attempt fails only if it conflicts with another node's write.</summary>
+    private const int MaxAttempts = 10;
+
+    public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
+        LeaseWaiter.AcquireAsync(new KubernetesQueueEntry(this, cache, queue, members, api.Clock, candidacy), api.Clock, cancellationToken);
+
+    public ILeaseWatch Watch(ObservedLease observed) => new KubernetesLeaseWatch(cache, api.Clock, observed);
+
+    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
+        await UpdateTermAsync(term, RequestTimeout.ForLease(leaseDuration), r => ValueTask.FromResult(r with { Milliseconds = leaseDuration.TotalMilliseconds }), cancellationToken)
+            ? RenewAnswer.Renewed
+            : RenewAnswer.Lost;
+
+    /// <summary>
+    /// Hands over leadership: marks the Lease as released and reserves it for the best waiting candidate.
+    /// </summary>
+    public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => await UpdateTermAsync(
+        term,
+        RequestTimeout.Max,
+        async r => r with { Released = true, Successor = await queue.NextAsync(term.Candidate, RequestTimeout.ForLease(r.LeaseDuration), cancellationToken) },
+        cancellationToken);
+
+    /// <summary>
+    /// Passes the reservation of a departing candidate to the next one, which would otherwise wait for it to expire.
+    /// This is common, because replicas are often stopped one after another.
+    /// </summary>
+    public async ValueTask PassReservationAsync(CandidateId leaving, TimeSpan timeout)
+    {
+        try
+        {
+            if (cache.Latest is { IsReleased: true, OwnRecord: { } record } view && record.Successor == MembersLease.KeyOf(leaving))
+                await cache.WriteAsync(view, record with { Successor = await queue.NextAsync(leaving, timeout, CancellationToken.None) }, timeout, CancellationToken.None);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The reservation expires on its own.
+        }
+    }
+
+    /// <returns>
+    /// Null if another candidate was faster or the leader is still alive. The cache is refreshed in that case.
+    /// </returns>
+    public async ValueTask<Grant?> TryAcquireAsync(LeaseView view, Candidacy candidacy, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var (anchor, now) = (api.Clock.GetTimestamp(), api.Time.Now);
+        var token = FencingToken.Next(view.Token, candidacy.HighestToken, api.Time.Microseconds);
+        var record = TermRecord.Create(candidacy, token, view.FirstToken == 0 ? token : view.FirstToken, now, view.Lease is null ? 0 : view.Transitions + 1);
+        var term = new Term(election, candidacy.Id, token);
+        var write = cache.WriteAsync(view, record, timeout, CancellationToken.None).AsTask();
+        try
+        {
+            if (await write.WaitAsync(cancellationToken) is null)
+            {
+                await cache.ReadAsync(timeout, cancellationToken);
+                return null;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            _ = ReleaseIfAcquiredAsync(write, term);
+            throw;
+        }
+
+        return new Grant(term, anchor) { PreviousTermReleased = view.Lease is null || view.Leader?.Incarnation == candidacy.Id.Incarnation ? null : view.IsReleased };
+    }
+
+    /// <summary>
+    /// Releases a lease that was granted after the campaign was canceled, so that others can acquire it.
+    /// </summary>
+    private async Task ReleaseIfAcquiredAsync(Task<LeaseView?> write, Term term)
+    {
+        try
+        {
+            if (await write is not null)
+                await ReleaseAsync(term, CancellationToken.None);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The term ends when its lease expires.
+        }
+    }
+
+    /// <summary>Updates the record of a term that holds the lease.</summary>
+    /// <returns>False if the term does not hold the lease.</returns>
+    private async ValueTask<bool> UpdateTermAsync(Term term, TimeSpan timeout, Func<TermRecord, ValueTask<TermRecord>> change, CancellationToken cancellationToken)
+    {
+        TermRecord? changed = null;
+        var view = cache.Latest;
+        for (var attempt = 1; attempt <= MaxAttempts; attempt++)
+        {
+            if (view?.IsHeldUnder(term) == true)
+            {
+                changed ??= await change(view.OwnRecord!);
+                if (await cache.WriteAsync(view, changed, timeout, cancellationToken) is not null)
+                    return true;
+            }
+
+            // The cached version may be stale, either here or in the API server's cache.
+            view = await cache.ReadAsync(timeout, cancellationToken);
+            if (!view.IsHeldUnder(term))
+                return false;
+        }
+
+        throw new StoreUnavailableException($"kubernetes: a write to the Lease of election '{election}' conflicted {MaxAttempts} times in a row; check what else writes to it");
+    }
+}

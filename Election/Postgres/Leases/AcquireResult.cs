@@ -1,0 +1,46 @@
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>The result of an attempt to acquire a lease.</summary>
+internal abstract record AcquireResult
+{
+    /// <summary>
+    /// The lease was acquired. <paramref name="PreviousTermReleased"/> is whether the previous term was released,
+    /// or null if that is unknown or there was none.
+    /// </summary>
+    public sealed record Acquired(long Token, bool? PreviousTermReleased) : AcquireResult;
+
+    /// <summary>
+    /// Another candidate leads, at most until the advisory lock with the key <paramref name="Holder"/> is released.
+    /// </summary>
+    public sealed record Held(long Holder) : AcquireResult;
+
+    /// <summary>
+    /// <paramref name="Count"/> higher-ranked candidates are waiting, and have not had time to acquire the lease since
+    /// the term <paramref name="LastTerm"/> ended.
+    /// </summary>
+    public sealed record Outranked(int Count, long LastTerm) : AcquireResult;
+
+    /// <summary>
+    /// No session holds the lease, but a leader may still trust it for at most <paramref name="Remaining"/>.
+    /// The server was restarted or promoted, or the candidate does not treat a disconnect as the end of a term.
+    /// </summary>
+    public sealed record Unexpired(string Term, TimeSpan Remaining) : AcquireResult;
+
+    /// <summary>The store has lost a term that the candidate has seen.</summary>
+    public sealed record TermLost : AcquireResult;
+
+    /// <summary>Another session has locked the row, or the holder's session is terminating.</summary>
+    public sealed record Busy : AcquireResult;
+}
+
+/// <summary>A request to acquire a lease.</summary>
+/// <param name="Candidacy">The candidate that requests the lease.</param>
+/// <param name="OldestTrustedTerm">
+/// The oldest term that its leader may still trust, as far as the candidate has observed, or 0 if there is none.
+/// </param>
+/// <param name="ExpiredTerm">
+/// The term whose expiry the candidate has already waited for, such as after a restart. Empty if there is none.
+/// </param>
+/// <param name="LastTerm">The last term at the time when the lease was seen to be free.</param>
+/// <param name="ElapsedSlots">How many higher-ranked candidates have had time to acquire the lease since then.</param>
+internal sealed record AcquireRequest(Candidacy Candidacy, long OldestTrustedTerm, string ExpiredTerm, long LastTerm, int ElapsedSlots);

@@ -1,0 +1,72 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>
+/// The server operations that leases need. The simulation replaces this interface, and all code above it is production
+/// code.
+/// </summary>
+internal interface ILeaseServer
+{
+    /// <summary>
+    /// Opens a session that can acquire leases with the lease duration of <paramref name="first"/>, and creates any
+    /// missing tables.
+    /// </summary>
+    Task<ILeaseSession> OpenAsync(Candidacy first, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Registers <paramref name="onReleased"/> to be called with each election whose lease is released
+    /// by a session that still holds other leases. Notifications can be lost.
+    /// </summary>
+    void Listen(Action<string> onReleased);
+
+    /// <summary>Persists a longer lease duration for the term.</summary>
+    Task ExtendLeaseDurationAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken);
+}
+
+/// <summary>
+/// A session that either acquires and holds leases, or waits for another such session to end. It never waits while it
+/// holds a lease, because the server's idle timeout cannot end a session that is running a statement.
+/// </summary>
+internal interface ILeaseSession : IAsyncDisposable
+{
+    bool IsOpen { get; }
+
+    /// <summary>
+    /// Acquires the leases that are free and returns the results in request order. Must not be called for a lease that
+    /// this session holds.
+    /// </summary>
+    Task<AcquireResult[]> AcquireAsync(IReadOnlyList<AcquireRequest> requests);
+
+    /// <summary>
+    /// Releases leases, and ignores those that are already free. If the session holds no other lease, the sessions that
+    /// are waiting for it are woken.
+    /// </summary>
+    Task ReleaseAsync(IReadOnlyList<HeldLease> leases, bool isLast);
+
+    /// <summary>
+    /// Publishes this process's waiting candidates for the lifetime of this session, and notifies all observers that
+    /// the leases of the given elections have changed.
+    /// </summary>
+    Task PublishAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections);
+
+    /// <summary>
+    /// Renews all leases with one heartbeat. Returns false if a different backend, which holds none of them, responded.
+    /// </summary>
+    Task<bool> HeartbeatAsync(TimeSpan leaseDuration);
+
+    /// <summary>
+    /// Waits until the holder's lock is free, unless the holder has already released one of the requested leases.
+    /// Returns false if the statement timed out.
+    /// </summary>
+    Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting);
+
+    /// <summary>
+    /// Waits until the signal is set or the deadline passes. If the session ends, returns the error immediately. The
+    /// error is not thrown, because there may be two leaders for as long as throwing takes.
+    /// </summary>
+    Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until);
+
+    /// <summary>Cancels the running statement, which also ends the session. Never blocks.</summary>
+    void Abort();
+}

@@ -1,0 +1,204 @@
+using System.Collections.Concurrent;
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>
+/// Runs the single loop that manages all leases of a process that have the same lease duration. The loop owns their
+/// session and their queues, and other threads post changes to it. As a result, no state changes between a request to
+/// the server and its response.
+/// </summary>
+internal sealed class LeaseKeeper : IAsyncDisposable
+{
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+    public static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan UnusedSessionTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly Candidacy _first;
+    private readonly ILeaseServer _server;
+    private readonly TimeProvider _clock;
+    private readonly ElectionThreads _threads;
+    private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly CancellationTokenSource _closing = new();
+    private readonly WakeSignal _wakeSignal;
+    private readonly NotificationOutbox _outbox;
+    private readonly LeaseQueues _queues;
+    private readonly SessionWorker _worker;
+    private readonly HolderWatches _watches;
+    private readonly Task _loop;
+    private ILeaseSession? _session;
+    private ILeaseSession? _registered;
+    private long _closeUnusedAt = long.MaxValue;
+
+    public LeaseKeeper(Candidacy first, ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads)
+    {
+        (_first, _server, _clock, _threads) = (first, server, clock, threads);
+        // The loop continues inline, so the thread that detects the end of a killed leader also acquires its lease.
+        _wakeSignal = new WakeSignal(clock, TimeSpan.FromSeconds(1), runsInline: true);
+        Held = new HeldLeases(clock, _wakeSignal.Set);
+        _outbox = new NotificationOutbox(clock);
+        _queues = new LeaseQueues(Held, _outbox, clock);
+        _worker = new SessionWorker(_queues, Held, _outbox, errors, clock);
+        _watches = new HolderWatches(this, _queues);
+        _loop = DetachedTask.Start(RunAsync);
+    }
+
+    public HeldLeases Held { get; }
+
+    public async Task<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
+    {
+        var waiter = new LeaseWaiter(candidacy);
+        Post(() => _queues.Join(waiter));
+        using var closed = _closing.Token.UnsafeRegister(_ => waiter.TrySetCanceled(cancellationToken), null);
+        using var cancelled = cancellationToken.UnsafeRegister(Leave, null);
+        return await waiter.Task;
+
+        void Leave(object? state)
+        {
+            // The removal is queued first, so that it runs before the next campaign, which follows the cancellation.
+            _posted.Enqueue(() => _queues.Leave(waiter));
+            waiter.TrySetCanceled(cancellationToken);
+            _wakeSignal.Set();
+        }
+    }
+
+    /// <summary>
+    /// Cancels all pending acquisitions and closes every session, which frees all leases. Completes in bounded time.
+    /// </summary>
+    public async ValueTask DisposeAsync()
+    {
+        _ = _closing.CancelAsync();
+        _wakeSignal.Set();
+        await _loop.WaitAsync(CloseTimeout, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _session?.Abort();
+    }
+
+    /// <summary>Queues an action to run on the loop. Can be called from any thread.</summary>
+    public void Post(Action change)
+    {
+        _posted.Enqueue(change);
+        _wakeSignal.Set();
+    }
+
+    public void Listen() => _server.Listen(OnReleased);
+
+    /// <summary>
+    /// Hands out the loop's session if its only work is to wait for one lease, or else returns null. With several
+    /// queues, the loop keeps its session to acquire leases that are released individually.
+    /// </summary>
+    public ILeaseSession? TryLendSession() => _queues.Count == 1 && Held.IsEmpty && _worker.NextDueAt == long.MaxValue ? Interlocked.Exchange(ref _session, null) : null;
+
+    /// <summary>
+    /// Makes the session the loop's session. Returns false if the loop already has one or cannot use it.
+    /// </summary>
+    public bool TryAdoptSession(ILeaseSession session)
+    {
+        if (_session is not null || !session.IsOpen || _closing.IsCancellationRequested)
+            return false;
+        if (session != _registered)
+            _queues.RegisterWaitersAgain();
+        _session = _registered = session;
+        return true;
+    }
+
+    public async Task<ILeaseSession> OpenAsync()
+    {
+        await _threads.YieldAsync();
+        return await _server.OpenAsync(_first, _closing.Token);
+    }
+
+    public async Task CloseAsync(ILeaseSession session, TimeSpan delay)
+    {
+        await IgnoreErrorsAsync(Task.Delay(delay, _clock, _closing.Token));
+        await IgnoreErrorsAsync(session.DisposeAsync().AsTask());
+    }
+
+    private static async Task IgnoreErrorsAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+    private void OnReleased(string election) => Post(() => _queues.RetryNow(election));
+
+    private async Task RunAsync()
+    {
+        await _threads.YieldAsync();
+        while (!_closing.IsCancellationRequested)
+        {
+            try
+            {
+                await RunIterationAsync();
+            }
+            catch (Exception exception)
+            {
+                if (_session is null)
+                    _worker.Fail(exception);
+                else
+                    await AbandonSessionAsync();
+                // The delay prevents a tight reconnect loop if the server closes every session immediately.
+                await IgnoreErrorsAsync(Task.Delay(RetryDelay, _clock, _closing.Token));
+            }
+        }
+
+        // Without this notification, observers would see the last release only with their next poll.
+        if (_session is not null && Held.IsEmpty && _outbox.NextDueAt != long.MaxValue)
+            await IgnoreErrorsAsync(_outbox.FlushAsync(_session));
+        await AbandonSessionAsync();
+        _queues.ByHolder.Clear();
+        _watches.Reconcile();
+        for (RunPostedActions(); !_watches.IsEmpty; RunPostedActions())
+            await WaitForSignalAsync(long.MaxValue);
+    }
+
+    private async Task RunIterationAsync()
+    {
+        RunPostedActions();
+        if (_session is not null)
+        {
+            await _worker.RunDueWorkAsync(_session);
+        }
+        else if (_queues.Count == 0)
+        {
+            _outbox.Clear();
+        }
+        else if (_worker.NextDueAt <= _clock.GetTimestamp())
+        {
+            _session = _registered = await OpenAsync();
+            _queues.RegisterWaitersAgain();
+            return;
+        }
+
+        _watches.Reconcile();
+        _closeUnusedAt = _queues.Count > 0 ? long.MaxValue : Math.Min(_closeUnusedAt, _clock.After(UnusedSessionTimeout));
+        if (_session is null)
+            await WaitForSignalAsync(_worker.NextDueAt);
+        else if (_clock.GetTimestamp() >= _closeUnusedAt || await _session.IdleAsync(_wakeSignal, Math.Min(_closeUnusedAt, _worker.NextDueAt)) is not null)
+            await AbandonSessionAsync();
+    }
+
+    /// <summary>
+    /// Waits in a separate task, so that the loop never continues in the synchronization context of the caller that
+    /// wakes it.
+    /// </summary>
+    private async Task WaitForSignalAsync(long until) => await _wakeSignal.WaitUntilAsync(until);
+
+    private void RunPostedActions()
+    {
+        for (var remaining = _posted.Count; remaining > 0 && _posted.TryDequeue(out var change); remaining--)
+            change();
+    }
+
+    private async Task AbandonSessionAsync()
+    {
+        if (Interlocked.Exchange(ref _session, null) is not { } session)
+            return;
+        var lost = Held.MarkAllLost();
+        lost.ForEach(s => s.NotifyLeader());
+        Held.DequeueEnded().ForEach(_queues.OnReleased);
+        _queues.OnSessionLostForAll();
+        // Closing the session frees its leases. Their leaders were notified but may be stalled, so the session stays
+        // open, without heartbeats, until their trust windows have ended.
+        if (lost.Count > 0 && session.IsOpen && !_closing.IsCancellationRequested)
+            _ = CloseAsync(session, lost.Max(s => s.Duration));
+        else
+            await CloseAsync(session, TimeSpan.Zero);
+    }
+}

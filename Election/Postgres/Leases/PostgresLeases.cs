@@ -1,0 +1,81 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>Manages the leases of one store. Elections with the same lease duration share their sessions.</summary>
+internal sealed class PostgresLeases(ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<TimeSpan, LeaseKeeper> _keepers = [];
+    private bool _closed;
+
+    public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        LeaseKeeper? keeper;
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_closed, typeof(PostgresStore));
+            if (!_keepers.TryGetValue(candidacy.LeaseDuration, out keeper))
+                _keepers.Add(candidacy.LeaseDuration, keeper = new LeaseKeeper(candidacy, server, errors, clock, threads));
+        }
+
+        return await keeper.AcquireAsync(candidacy, cancellationToken);
+    }
+
+    /// <summary>
+    /// Renews a lease with a heartbeat that is sent after this call and is shared by all pending renewals.
+    /// </summary>
+    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    {
+        if (Find(term) is not var (held, lease))
+            return RenewAnswer.Lost;
+        if (leaseDuration > lease.Duration)
+        {
+            // The longer duration is persisted before the session timeout is extended. Otherwise, a candidate that
+            // waits for the term to expire could read a duration that is too short.
+            await server.ExtendLeaseDurationAsync(term, leaseDuration, cancellationToken);
+            lease.Duration = leaseDuration;
+        }
+
+        var result = await threads.Track(held.Renew(lease, leaseDuration)).WaitAsync(cancellationToken);
+        return lease.HasEnded ? RenewAnswer.Lost : result;
+    }
+
+    public async ValueTask ReleaseAsync(Term term)
+    {
+        try
+        {
+            if (Find(term) is var (held, lease))
+                await threads.Track(held.Release(lease, isReleasedByLeader: true)).WaitAsync(LeaseKeeper.CloseTimeout, clock);
+        }
+        catch (TimeoutException)
+        {
+            // The server is unresponsive. The lease is released when the server recovers or the session ends.
+        }
+    }
+
+    /// <summary>
+    /// Cancels all pending acquisitions and closes every session, which frees all leases. Completes in bounded time.
+    /// </summary>
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate)
+            _closed = true;
+        await Task.WhenAll(_keepers.Values.Select(k => k.DisposeAsync().AsTask()));
+    }
+
+    private (HeldLeases Held, HeldLease Lease)? Find(Term term)
+    {
+        lock (_gate)
+        {
+            foreach (var keeper in _keepers.Values)
+            {
+                if (keeper.Held.Find(term) is { } lease)
+                    return (keeper.Held, lease);
+            }
+        }
+
+        return null;
+    }
+}

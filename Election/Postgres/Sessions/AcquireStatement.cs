@@ -1,0 +1,134 @@
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>
+/// The statement that acquires leases. It never blocks. An election's row describes its last term, and the lease's
+/// advisory lock guarantees that only one term is active, even if the tables were truncated. See
+/// <c>docs/postgres.md</c> for the full design.
+/// </summary>
+internal sealed class AcquireStatement(NpgsqlConnection connection, int backend, AdvisoryLockKeys keys, string serverStart, TimeSpan leaseDuration)
+{
+    // If a shared lock cannot be acquired, its owner is alive. A token is at least the server's time in microseconds.
+    // server_epoch has the form start/timeline/marker.
+    // $1 to $12: one array per field of the requests (see AcquireRequest). "seen" is the highest token that the
+    // candidate has observed.
+    // $13: this session's holder key. $14: the lease duration in milliseconds. $15: the server's start time and
+    // timeline. $16: the longest lease duration among the session's leases.
+    // $17: for each request, whether an unreleased lease must expire first.
+    // $18: this session's backend. No other backend may acquire a lock.
+    private static readonly string Text = $"""
+        WITH server AS MATERIALIZED (
+            -- The marker is unlogged, so it changes after a crash, a promotion or a restore, any of which may have lost
+            -- the last commits.
+            SELECT concat(mark) AS mark, concat($15::text, mark) AS epoch,
+                (date_part('epoch', made) * 1e6)::bigint AS born,
+                greatest(0, 1000 * date_part('epoch',
+                    now() - greatest(pg_postmaster_start_time(), coalesce(made, now())))) AS age_ms,
+                {Sql.AsynchronousCommit}
+            FROM (SELECT) AS once LEFT JOIN election_marker ON one WHERE pg_backend_pid() = $18),
+        seat AS MATERIALIZED (
+            SELECT wish.*, epoch, better, last.token AS before, lease_ms AS lease_before, lock_key AS holder,
+                CASE WHEN server_epoch <> epoch AND lease_ms > age_ms
+                    THEN lease_ms - age_ms ELSE lease_ms END AS left_ms,
+                -- Older versions update the row late, and signal the release through application_name until then.
+                CASE WHEN last.mark = server.mark
+                    THEN released OR (lock_key = old_key AND concat('{SessionSettings.Name} released ', last.token)
+                    IS NOT DISTINCT FROM (SELECT (pg_stat_get_activity(backend_pid)).application_name))
+                END AS given_back,
+                CASE
+                    WHEN NOT released AND NOT pg_try_advisory_xact_lock_shared(lock_key)
+                        AND (lock_key = old_key OR NOT pg_try_advisory_xact_lock_shared(seat_key)) THEN 'held'
+                    -- A restart dropped the locks, but a leader may still trust its lease. After a crash, a recorded
+                    -- release is not trusted either.
+                    WHEN server_epoch <> epoch AND lease_ms > age_ms AND outlasted <> concat(last.token, ' ', epoch)
+                        AND (last.mark <> server.mark OR (NOT released AND last.incarnation <> wish.incarnation))
+                            THEN 'outlast'
+                    -- The session has ended, but a partitioned leader may not have noticed. Its last renewal was no
+                    -- later than now.
+                    WHEN waits_for_expiry AND NOT released AND last.incarnation <> wish.incarnation
+                        AND outlasted <> concat(last.token, ' ', epoch) THEN 'unexpired'
+                    WHEN alive > coalesce(last.token, 0) OR (alive > 0 AND alive < born) THEN 'forgotten'
+                    WHEN better > CASE WHEN coalesce(last.token, 0) = freed THEN patience ELSE 0 END THEN 'better'
+                    -- The checks above are valid only if the row has not changed since it was read.
+                    WHEN last.token IS NOT NULL AND NOT EXISTS (
+                        SELECT FROM election_terms t WHERE t.ctid = last.ctid AND t.token = last.token
+                            AND (t.token = t.released_token) = released FOR UPDATE SKIP LOCKED) THEN 'busy'
+                    WHEN NOT pg_try_advisory_lock(seat_key) THEN 'busy'
+                    -- Older versions lock this key exclusively. A shared lock excludes them, but not an election with
+                    -- the same name in another schema.
+                    WHEN pg_try_advisory_lock_shared(old_key) THEN 'taken'
+                    WHEN pg_advisory_unlock(seat_key) THEN 'busy'
+                END AS answer
+            FROM server
+            CROSS JOIN unnest($1::text[], $2::bigint[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::int[],
+                $8::bigint[], $9::bigint[], $10::text[], $11::bigint[], $12::int[], $17::bool[])
+                WITH ORDINALITY AS wish (election, seat_key, old_key, node_id, incarnation, address, priority, seen,
+                    alive, outlasted, freed, patience, waits_for_expiry, n)
+            LEFT JOIN LATERAL (
+                SELECT ctid, token, incarnation, lease_ms, lock_key, backend_pid, server_epoch,
+                    token = released_token AS released, split_part(server_epoch, '/', 3) AS mark
+                FROM election_terms WHERE election = wish.election LIMIT 1) AS last ON true
+            CROSS JOIN LATERAL (
+                SELECT count(*) AS better FROM election_waiters w
+                WHERE w.election = wish.election
+                    AND (wish.priority, w.node_id, w.incarnation) < (w.priority, wish.node_id, wish.incarnation)
+                    AND NOT pg_try_advisory_xact_lock_shared({WaiterRegistry.LockClass}, presence)) AS line),
+        taken AS (
+            INSERT INTO election_terms AS t (election, lock_key, node_id, incarnation, address, priority, lease_ms,
+                backend_pid, server_epoch, since, token)
+            SELECT election, $13, node_id, incarnation, address, priority, $14, pg_backend_pid(), epoch, now(),
+                greatest(before + 1, seen + 1, (date_part('epoch', clock_timestamp()) * 1e6)::bigint)
+            FROM seat WHERE answer = 'taken'
+            ON CONFLICT (election) DO UPDATE
+                SET token = greatest(t.token + 1, excluded.token), lock_key = $13, node_id = excluded.node_id,
+                incarnation = excluded.incarnation, address = excluded.address, priority = excluded.priority,
+                lease_ms = $14, backend_pid = excluded.backend_pid, server_epoch = excluded.server_epoch,
+                since = excluded.since
+            RETURNING election, token)
+        SELECT n, answer, coalesce(token, before, 0), given_back, holder, better, left_ms, epoch,
+            -- From now on, the server ends this session if it is idle for one lease duration.
+            CASE WHEN token IS NOT NULL THEN (SELECT set_config('idle_session_timeout', $16, false)
+                || set_config('statement_timeout', ($14 / 2 + 1)::text, false)) END,
+            -- The commit waits for the disk only if the previous row would not cover this term after a crash. It never
+            -- waits for a standby.
+            CASE WHEN token IS NOT NULL AND (token > greatest(before, seen) + 1 AND lease_before >= $14) IS NOT TRUE
+                THEN set_config('synchronous_commit', 'local', true) END
+        -- A FULL JOIN is never planned as a nested loop, which would be too slow for thousands of leases.
+        FROM seat FULL JOIN taken USING (election)
+        """;
+
+    private readonly NpgsqlBatch _batch = connection.Batch([new(Text)]);
+    private Task? _prepared;
+
+    /// <summary>
+    /// Returns the result of each request, in order. The release of the lock <paramref name="holder"/> later signals to
+    /// other sessions that the acquired leases are free.
+    /// </summary>
+    public async Task<AcquireResult[]> RunAsync(IReadOnlyList<AcquireRequest> requests, long holder, TimeSpan maxLeaseDuration, CancellationToken cancellationToken)
+    {
+        var candidacies = requests.Select(w => w.Candidacy).ToArray();
+        _batch.BatchCommands[0].WithParameters(
+            candidacies.Column(c => c.Election), candidacies.Column(c => keys.For(c).Lease), candidacies.Column(c => keys.For(c).Legacy), candidacies.Column(c => c.Id.NodeId),
+            candidacies.Column(c => c.Id.Incarnation), candidacies.Column(c => c.Address), candidacies.Column(c => c.Priority), candidacies.Column(c => c.HighestToken),
+            requests.Column(w => w.OldestTrustedTerm), requests.Column(w => w.ExpiredTerm), requests.Column(w => w.LastTerm), requests.Column(w => w.ElapsedSlots),
+            holder, (long)Math.Ceiling(leaseDuration.TotalMilliseconds), serverStart, Sql.Milliseconds(maxLeaseDuration),
+            candidacies.Column(c => c.WaitsForExpiry), backend);
+        await (_prepared ??= _batch.PrepareAsync(cancellationToken));
+        var results = new AcquireResult[requests.Count];
+        await using var reader = await _batch.ExecuteReaderAsync(cancellationToken);
+        while (await reader.ReadAsync(cancellationToken))
+            results[reader.GetInt64(0) - 1] = ReadResult(reader);
+        return results is [null, ..] ? throw new InvalidOperationException("The statement ran on a different server backend, which holds no lease.") : results;
+    }
+
+    private static AcquireResult ReadResult(NpgsqlDataReader row) => row.GetString(1) switch
+    {
+        "taken" => new AcquireResult.Acquired(row.GetInt64(2), row.IsDBNull(3) ? null : row.GetBoolean(3)),
+        "held" => new AcquireResult.Held(row.GetInt64(4)),
+        "better" => new AcquireResult.Outranked((int)row.GetInt64(5), row.GetInt64(2)),
+        "outlast" or "unexpired" => new AcquireResult.Unexpired($"{row.GetInt64(2)} {row.GetString(7)}", TimeSpan.FromMilliseconds(Math.Ceiling(row.GetDouble(6)))),
+        "forgotten" => new AcquireResult.TermLost(),
+        _ => new AcquireResult.Busy(),
+    };
+}

@@ -1,0 +1,106 @@
+using AspireElection.Timing;
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>A lease session on a real PostgreSQL server, opened by <see cref="LeaseServer"/>.</summary>
+internal sealed class LeaseSession(
+    DedicatedSession session, PostgresSchema schema, PooledStatements pool, int backend, int presence, long holderKey, TimeSpan idleTimeout) : ILeaseSession
+{
+    // If a pooler was switched to transaction mode, another client's backend may run this, and must stay unchanged.
+    private const string Heartbeat = "SELECT pg_backend_pid(), CASE WHEN pg_backend_pid() = $2 THEN set_config('idle_session_timeout', $1, false) END";
+
+    private readonly CancellationTokenSource _abort = new();
+    private readonly NpgsqlConnection _connection = session.Connection;
+    private readonly LegacyLockReservation _legacyLock = new(session.Connection);
+
+    public required AcquireStatement Acquire { get; init; }
+
+    public required ReleaseStatement Release { get; init; }
+
+    public required WaitStatement Wait { get; init; }
+
+    public bool IsOpen => session.IsOpen && !_abort.IsCancellationRequested;
+
+    public Task<AcquireResult[]> AcquireAsync(IReadOnlyList<AcquireRequest> requests) => session.QueryAsync(async () =>
+    {
+        AcquireResult[] results = [];
+        try
+        {
+            results = await Acquire.RunAsync(requests, holderKey, idleTimeout, _abort.Token);
+            if (results is { Length: SessionWorker.MaxBatchSize } and [.., AcquireResult.Acquired])
+                pool.YieldToAcquisitions();
+            return results;
+        }
+        catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
+        {
+            // Re-create the tables for the next attempt.
+            await schema.EnsureAsync(_connection, _abort.Token);
+            throw;
+        }
+        finally
+        {
+            if (IsOpen)
+                await _legacyLock.EndAsync(holdsLease: results.Any(result => result is AcquireResult.Acquired), _abort.Token);
+        }
+    });
+
+    public Task ReleaseAsync(IReadOnlyList<HeldLease> leases, bool isLast) => session.RunAsync(async () =>
+    {
+        await Release.RunAsync(leases, holderKey, isLast, _abort.Token);
+        if (isLast)
+            holderKey++;
+    });
+
+    public Task PublishAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections) => session.RunAsync(async () =>
+    {
+        if (elections.Count > 0)
+            await ListeningSession.NotifyAsync(_connection, ListeningSession.NotifyChanged, elections, _abort.Token);
+        if (waiters.Count > 0)
+            await _connection.RunAsync([WaiterRegistry.Change(waiters, presence)], _abort.Token);
+    });
+
+    public Task<bool> HeartbeatAsync(TimeSpan leaseDuration) => session.QueryAsync(async () =>
+    {
+        var heartbeat = Sql.Command(Heartbeat, Sql.Milliseconds(leaseDuration), backend);
+        await using var batch = _connection.Batch(leaseDuration == idleTimeout ? [heartbeat] : [heartbeat, SessionSettings.CreateTcpTimeouts(leaseDuration)]);
+        batch.Timeout = Sql.Seconds(leaseDuration);
+        var respondingBackend = (int)(await batch.ExecuteScalarAsync(_abort.Token))!;
+        idleTimeout = leaseDuration;
+        return respondingBackend == backend;
+    });
+
+    public async Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting)
+    {
+        // A candidate that left during its reservation never tried to acquire the lease, so the reservation is still
+        // held.
+        await session.RunAsync(() => _legacyLock.EndAsync(holdsLease: false, _abort.Token));
+        return waiting is [var candidacy] && holder == AdvisoryLockKeys.LegacyKeyFor(candidacy.Election)
+            ? await session.QueryAsync(() => _legacyLock.WaitAsync(holder, candidacy, _abort.Token), WaitStatement.MaxDuration)
+            : await session.QueryAsync(() => Wait.RunAsync(holder, waiting, _abort.Token), Wait.Limit);
+    }
+
+    public Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until) => session.IdleAsync(wakeSignal, until);
+
+    public void Abort() => _ = _abort.CancelAsync();
+
+    public ValueTask DisposeAsync() => session.DisposeAsync();
+
+    /// <summary>
+    /// Runs two terms of a private election in a transaction that is rolled back. The first run has to compile, plan
+    /// and cache the code and statements, which would otherwise add tens of milliseconds to the failover of a killed
+    /// leader.
+    /// </summary>
+    public async Task WarmUpAsync(Candidacy first)
+    {
+        var warmUp = new Candidacy($"{SessionSettings.Name} rehearsal {backend}", first.Id, first.LeaseDuration);
+        await _connection.RunAsync([new("BEGIN"), new("SET LOCAL idle_in_transaction_session_timeout = '10s'")], _abort.Token);
+        for (var pass = 0; pass < 2; pass++)
+        {
+            await Acquire.RunAsync([new AcquireRequest(warmUp, 0, string.Empty, 0, 0)], holderKey, idleTimeout, _abort.Token);
+            await Release.RunAsync([new HeldLease(warmUp, 0, 0)], holderKey, isLast: false, _abort.Token);
+        }
+
+        await _connection.RunAsync([new("ROLLBACK")], _abort.Token);
+    }
+}

@@ -1,0 +1,61 @@
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>
+/// Releases leases: marks their terms as released, unlocks their advisory locks, and wakes the waiting sessions.
+/// </summary>
+/// <remarks>
+/// Only the unlocking must succeed. A row that another session has locked is left unmarked, and a failed notification
+/// does not prevent any candidate from acquiring the lease. The mark is committed asynchronously, because no release is
+/// trusted after a crash.
+/// </remarks>
+internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend, AdvisoryLockKeys keys)
+{
+    // If the leader stopped renewing, the term is not marked as released. The row only records that this session no
+    // longer holds the lease.
+    private const string MarkReleased = """
+        UPDATE election_terms t SET released_token = CASE WHEN own.given THEN t.token ELSE t.released_token END,
+            lock_key = CASE WHEN own.given THEN t.lock_key ELSE own.old_key END
+        FROM unnest($1::text[], $2::bigint[], $3::bool[], $4::bigint[]) AS own (election, token, given, old_key)
+        WHERE t.ctid = (SELECT ctid FROM election_terms
+            WHERE election = own.election AND token = own.token AND lock_key = $5 FOR UPDATE SKIP LOCKED)
+        """;
+
+    // The holder lock is kept until the commit, so the sessions that it wakes see the mark. Unlocking a lock that is
+    // not held only raises a warning.
+    private const string Unlock = $"""
+        SELECT count(pg_advisory_unlock(seat)), count(pg_advisory_unlock_shared(old)), {Sql.AsynchronousCommit},
+            CASE WHEN $4 AND pg_backend_pid() = $5
+                THEN concat(pg_try_advisory_xact_lock($3), pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
+                set_config('idle_session_timeout', '0', false), set_config('statement_timeout', '0', false)) END
+        FROM unnest($1::bigint[], $2::bigint[]) AS s (seat, old) WHERE pg_backend_pid() = $5
+        """;
+
+    private readonly NpgsqlBatch _batch = connection.Batch([new(MarkReleased), new(Unlock)]);
+    private Task? _prepared;
+
+    /// <summary>
+    /// Releases the leases. With its last lease, the session also releases the lock <paramref name="holder"/>, which
+    /// wakes the waiting sessions, and locks the next key.
+    /// </summary>
+    public async Task RunAsync(IReadOnlyList<HeldLease> leases, long holder, bool isLast, CancellationToken cancellationToken)
+    {
+        var (leaseKeys, legacyKeys) = (leases.Column(s => keys.For(s.Candidacy).Lease), leases.Column(s => keys.For(s.Candidacy).Legacy));
+        var mark = _batch.BatchCommands[0].WithParameters(leases.Column(s => s.Term.Election), leases.Column(s => s.Term.Token), leases.Column(s => s.IsReleasedByLeader), legacyKeys, holder);
+        _batch.BatchCommands[1].WithParameters(leaseKeys, legacyKeys, holder, isLast, backend);
+        await (_prepared ??= _batch.PrepareAsync(cancellationToken));
+        try
+        {
+            await _batch.ExecuteNonQueryAsync(cancellationToken);
+        }
+        catch (PostgresException refused) when (refused.BatchCommand == mark)
+        {
+            await connection.RunAsync([Sql.Command(Unlock, leaseKeys, legacyKeys, holder, isLast, backend)], cancellationToken);
+        }
+
+        // A lease without a term was never visible to other nodes, so it needs no notification.
+        if (!isLast && leases[0].Term.Token > 0)
+            await ListeningSession.NotifyAsync(connection, ListeningSession.NotifyReleased, leases.Select(s => s.Term.Election), cancellationToken);
+    }
+}

@@ -1,0 +1,53 @@
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>
+/// A Redis store whose client is created on first use and off the caller's thread, because creating it blocks on the
+/// server and can throw while the server is unavailable. The host starts regardless, and its candidates are followers
+/// until the server is available.
+/// </summary>
+/// <param name="connect">Creates the client. It is called again after it throws.</param>
+/// <param name="createStore">Creates the store for the client.</param>
+/// <param name="confirmByReplicas">See <see cref="RedisStore"/>.</param>
+internal sealed class LazyRedisStore(Func<IConnectionMultiplexer> connect, Func<IConnectionMultiplexer, RedisStore> createStore, int confirmByReplicas) : DelegatingStore("redis")
+{
+    private readonly Lock _lock = new();
+    private Task<IElectionStore>? _store;
+
+    internal override StoreCapabilities Capabilities { get; } = new() { DisconnectFailover = DisconnectFailover.OptIn };
+
+    public override string Promise => RedisStore.GetGuarantee(confirmByReplicas);
+
+    public override async ValueTask DisposeAsync()
+    {
+        Task<IElectionStore>? store;
+        lock (_lock)
+            store = _store;
+        // A store that is still connecting has not granted any lease.
+        if (store is { IsCompletedSuccessfully: true })
+            await (await store).DisposeAsync();
+    }
+
+    protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken)
+    {
+        lock (_lock)
+        {
+            if (_store is null or { IsFaulted: true })
+                _store = Task.Run(Connect, CancellationToken.None);
+            return _store.IsCompletedSuccessfully ? _store : _store.WaitAsync(cancellationToken);
+        }
+    }
+
+    private IElectionStore Connect()
+    {
+        try
+        {
+            return createStore(connect());
+        }
+        catch (RedisConnectionException exception)
+        {
+            throw RedisErrors.ForConnect(exception);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using System.Reflection;
+using System.Text.Json.Serialization;
+using AspireElection.Jobs;
+
+namespace AspireElection.Workers.Http;
+
+/// <summary>An election in the response to <c>GET /election</c>.</summary>
+internal sealed record ElectionResponse(
+    string Election,
+    string Store,
+    string NodeId,
+    string InstanceId,
+    string Role,
+    long Term,
+    bool IsLeader,
+    LeaderResponse? Leader,
+    long LeaseRemainingMs,
+    int Priority,
+    int Transitions,
+    IReadOnlyList<MemberResponse> Members,
+    string? Version,
+    double? StoreRoundTripMs)
+{
+    /// <summary>The application's version, without the commit hash.</summary>
+    private static readonly string? s_version =
+        typeof(ElectionResponse).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0];
+
+    public static ElectionResponse From(ElectionSnapshot snapshot) => new(
+        snapshot.Election,
+        snapshot.Store,
+        snapshot.Id.NodeId,
+        snapshot.Id.InstanceId,
+        FormatRole(snapshot.Role),
+        snapshot.Term,
+        snapshot.IsLeader,
+        snapshot.Leader is { } leader ? new LeaderResponse(leader.NodeId, leader.Address, leader.Term, leader.Since) : null,
+        Math.Max(0, (long)snapshot.LeaseRemaining.TotalMilliseconds),
+        snapshot.Priority,
+        snapshot.Transitions,
+        [.. snapshot.Members.Select(m => new MemberResponse(
+            m.Id.NodeId, m.Id.InstanceId, m.Address, FormatRole(m.Role), m.Priority, m.Term, m.Joined, m.LastHeartbeat))],
+        s_version,
+        snapshot.StoreRoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 3) : null);
+
+    private static string FormatRole(Role role) => role.ToString().ToLowerInvariant();
+}
+
+internal sealed record LeaderResponse(string NodeId, string? Address, long Term, DateTimeOffset Since);
+
+internal sealed record MemberResponse(
+    string NodeId,
+    string InstanceId,
+    string? Address,
+    string Role,
+    int Priority,
+    long Term,
+    DateTimeOffset Joined,
+    DateTimeOffset LastHeartbeat);
+
+/// <summary>A job in the response to <c>GET /jobs</c>.</summary>
+internal sealed record JobResponse(
+    string Job,
+    string Schedule,
+    string State,
+    DateTimeOffset? LastRun,
+    long LastTerm,
+    string? LastNode,
+    string? LastError,
+    long Runs,
+    DateTimeOffset? NextRun,
+    double? LastDurationMs,
+    IReadOnlyList<PastRun> LastRuns)
+{
+    public static JobResponse From(JobState state) => new(
+        state.Job, state.Schedule, state.State, state.LastRun, state.LastTerm, state.LastNode, state.LastError, state.Runs,
+        state.NextRun, state.LastDurationMs, state.LastRuns);
+}
+
+/// <summary>
+/// Source-generated serialization. With reflection, a process's first response would exceed its latency target.
+/// </summary>
+[JsonSerializable(typeof(ElectionResponse[]))]
+[JsonSerializable(typeof(JobResponse[]))]
+internal sealed partial class AnswersJson : JsonSerializerContext;

@@ -1,0 +1,32 @@
+using System.Globalization;
+
+namespace AspireElection.Benchmarks.Parts;
+
+/// <summary>Lists all benchmark parts.</summary>
+internal static class Catalog
+{
+    /// <summary>
+    /// The parts in run order. Those that measure milliseconds run before the Kubernetes API server starts, because it
+    /// is never idle.
+    /// </summary>
+    public static IReadOnlyList<IPart> All { get; } =
+    [
+        new IsLeaderCost(),
+        new IdleWorkers(),
+        new KilledLeaders(),
+        new KilledLeaderOfMany(),
+        new Handovers(),
+        new UnresponsiveLeaders(),
+        new IdleFollowers(),
+        new ManyElections(),
+    ];
+
+    /// <summary>Prints the name and estimated duration of each part.</summary>
+    public static int Print(Options options)
+    {
+        var run = new Run(options.Quick, options.Rounds, new Servers());
+        foreach (var part in All)
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{part.Name,-22} {(part.IsQuick ? "quick" : string.Empty),-6} about {part.Estimate(run).TotalSeconds:0} s"));
+        return 0;
+    }
+}

@@ -1,0 +1,105 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using AspireElection.Dashboard.Tests.Browsing;
+using AspireElection.Tests.Machine;
+
+namespace AspireElection.Dashboard.Tests;
+
+/// <summary>Injects faults and compares the gap that the page reports with an independent measurement.</summary>
+public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelper output)
+{
+    private static readonly TimeSpan s_tolerance = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan s_stablePeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_outageDuration = TimeSpan.FromSeconds(7);
+
+    [Fact]
+    public Task Gap_after_a_killed_leader_matches_the_measured_gap() => CompareAsync(leader => run.SignalAsync(Signal.Kill, leader.NodeId));
+
+    /// <summary>The page shows a warning and a countdown until the lease expires.</summary>
+    [Fact]
+    public async Task Frozen_leader_is_flagged_before_its_lease_expires_and_the_gap_matches_the_measured_gap()
+    {
+        var replica = "";
+        var since = DateTimeOffset.MaxValue;
+        try
+        {
+            await CompareAsync(
+                async leader =>
+                {
+                    replica = leader.NodeId;
+                    since = DateTimeOffset.UtcNow;
+                    await run.SignalAsync(Signal.Stop, replica);
+                },
+                async (page, leader) =>
+                {
+                    var warning = await page.WaitForRecordedStateAsync("a warning about the leader", s => s.Condition == "attention" && s.Board.Contains("ailover occurs within", StringComparison.Ordinal), since);
+                    output.WriteLine($"{run.Store}: warning shown {(warning.When - since).TotalMilliseconds:0} ms after the leader froze: {warning.Sentence}");
+                    Assert.Contains(leader.NodeId, warning.Sentence, StringComparison.Ordinal);
+                    Assert.InRange(warning.When - since, TimeSpan.Zero, TimeSpan.FromSeconds(1.9));
+                });
+        }
+        finally
+        {
+            await run.SignalAsync(Signal.Continue, replica);
+        }
+    }
+
+    [Fact]
+    public Task Gap_during_a_frozen_store_server_matches_the_measured_gap() => CompareAsync(async _ =>
+    {
+        var server = await run.ServerProcessesAsync();
+        LinuxProcess.Send(server, Signal.Stop);
+        await Task.Delay(s_outageDuration);
+        LinuxProcess.Send(server, Signal.Continue);
+    });
+
+    [Fact]
+    public Task Gap_during_a_store_server_restart_matches_the_measured_gap() => CompareAsync(async _ =>
+    {
+        await run.CommandServerAsync(KnownResourceCommands.StopCommand);
+        await Task.Delay(s_outageDuration);
+        await run.CommandServerAsync(KnownResourceCommands.StartCommand);
+    });
+
+    private async Task CompareAsync(Func<ElectionView, Task> injectFault, Func<ElectionPage, ElectionView, Task>? duringFault = null)
+    {
+        // The election may still be recovering from the previous test's fault.
+        var views = await Wait.UntilAsync<IReadOnlyList<ElectionView>>("a stable leader", TimeSpan.FromMinutes(2), async () =>
+        {
+            var agreed = await run.AgreeAsync();
+            var since = agreed.Single(v => v.IsLeader).Leader!.Since;
+            return (DateTimeOffset.UtcNow - since > s_stablePeriod ? agreed : null, $"led since {since:HH:mm:ss}");
+        });
+        var leader = views.Single(v => v.IsLeader);
+        await using var page = await run.OpenSettledAsync(admin: false);
+        await using var recorder = new ExternalLeaderRecorder(views);
+        await page.WaitForCurrentStateAsync("the election has a leader", s => s.Condition is "fine" or "attention");
+        await injectFault(leader);
+        if (duringFault is not null) await duringFault(page, leader);
+        var measured = await recorder.WaitForGapAfterAsync(leader.Term);
+        var shown = await page.WaitForCurrentStateAsync(
+            "the gap in the history", s => s.Term >= measured.Term && GapInTransition().IsMatch(s.Transition) && s.Transition.Contains(leader.NodeId, StringComparison.Ordinal));
+        using var http = new HttpClient();
+        var incident = await http.GetStringAsync(new Uri(run.Page, $"/incident.md?term={measured.Term}"));
+        output.WriteLine($"{run.Store}: no leader for {measured.Length.TotalSeconds:0.000} s; the page: {shown.Transition}; {incident.Split('\n')[1]}");
+
+        Assert.InRange(ParseDuration(GapInTransition().Match(shown.Transition)) - measured.Length, -s_tolerance, s_tolerance);
+        Assert.InRange(ParseDuration(GapInIncident().Match(incident)) - measured.Length, -s_tolerance, s_tolerance);
+    }
+
+    private static TimeSpan ParseDuration(Match gap) =>
+        TimeSpan.FromSeconds(double.Parse(gap.Groups[1].Value, CultureInfo.InvariantCulture) / (gap.Groups[2].Value == "ms" ? 1000 : 1));
+
+    /// <summary>Matches text such as "worker-2 took over after at least 7.3 s".</summary>
+    [GeneratedRegex(@" (?:took over|became leader again) after (?:at least )?([0-9.]+) (m?s)")]
+    private static partial Regex GapInTransition();
+
+    [GeneratedRegex(@"No leader for \*\*(?:at least )?([0-9.]+) (m?s)\*\*")]
+    private static partial Regex GapInIncident();
+}
+
+[Collection("redis with a short lease"), FullTier]
+public sealed class RedisGapAccuracyTests(ShortLeaseRedisRun run, ITestOutputHelper output) : GapAccuracyTests(run, output);
+
+[Collection("postgres"), FullTier]
+public sealed class PostgresGapAccuracyTests(PostgresRun run, ITestOutputHelper output) : GapAccuracyTests(run, output);

@@ -1,0 +1,103 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Conformance;
+
+/// <summary>
+/// Base class for store tests. Provides a separate election for each test, helpers that create candidacies and acquire
+/// leases, and cleanup at the end of the test.
+/// </summary>
+public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
+{
+    /// <summary>
+    /// The timeout for operations that do not wait for a lease to expire. It allows for a busy machine.
+    /// </summary>
+    protected static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>
+    /// The lease duration for tests in which no lease may expire. It is much longer than <see cref="WaitTimeout"/>.
+    /// </summary>
+    protected static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
+
+    private readonly List<IAsyncDisposable> _disposables = [];
+    private readonly CancellationTokenSource _testCancellation = new();
+
+    protected static TimeProvider Clock => BootClock.Instance;
+
+    /// <summary>The name of this test's election.</summary>
+    protected string Election { get; } = election ?? $"fact-{Guid.NewGuid():N}";
+
+    /// <summary>A token that is canceled at the end of the test.</summary>
+    protected CancellationToken TestCancellation => _testCancellation.Token;
+
+    public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
+
+    public virtual async ValueTask DisposeAsync()
+    {
+        await _testCancellation.CancelAsync();
+        foreach (var disposable in _disposables)
+            await disposable.DisposeAsync();
+        _testCancellation.Dispose();
+    }
+
+    /// <summary>Registers a resource for disposal at the end of the test, and returns it.</summary>
+    protected T DisposeAfterTest<T>(T disposable)
+        where T : IAsyncDisposable
+    {
+        _disposables.Add(disposable);
+        return disposable;
+    }
+
+    protected Candidacy CreateCandidacy(
+        string node, TimeSpan? leaseDuration = null, int priority = 0, Action? renewNow = null, string? election = null, string? incarnation = null) =>
+        new(election ?? Election, new CandidateId(node, incarnation ?? Guid.NewGuid().ToString("N")), leaseDuration ?? LongLease, priority, $"http://127.0.0.1/{node}", renewNow);
+
+    /// <summary>
+    /// Starts to acquire the lease, without a timeout. The campaign is canceled at the end of the test.
+    /// </summary>
+    protected Task<Grant> Campaign(IElectionStore store, Candidacy candidacy) => store.AcquireAsync(candidacy, TestCancellation).AsTask();
+
+    /// <summary>Acquires a lease that is free or about to expire, and fails on timeout.</summary>
+    protected Task<Grant> Acquire(IElectionStore store, Candidacy candidacy) =>
+        Campaign(store, candidacy).WaitAsync(candidacy.LeaseDuration < WaitTimeout ? WaitTimeout + candidacy.LeaseDuration * 2 : WaitTimeout);
+
+    /// <summary>
+    /// Acquires the lease like a real candidate: retries with a new candidacy while the store is unavailable. Only
+    /// errors whose message contains <paramref name="expectedError"/> are retried.
+    /// </summary>
+    protected async Task<Grant> AcquireWhenAvailable(IElectionStore store, Func<Candidacy> createCandidacy, string expectedError = "")
+    {
+        Grant? grant = null;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                try
+                {
+                    grant = await Acquire(store, createCandidacy());
+                    return true;
+                }
+                catch (StoreUnavailableException exception) when (exception.Message.Contains(expectedError, StringComparison.Ordinal))
+                {
+                    return false;
+                }
+            },
+            "the lease is granted", within: WaitTimeout * 1.5);
+        return grant!;
+    }
+
+    /// <summary>Renews a term. Returns null if the store is unavailable.</summary>
+    protected async Task<RenewAnswer?> TryRenewAsync(IElectionStore store, Term term)
+    {
+        try
+        {
+            return await store.RenewAsync(term, LongLease, TestCancellation);
+        }
+        catch (StoreUnavailableException)
+        {
+            return null;
+        }
+    }
+
+    protected static Task Until(Func<Task<bool>> condition, string description) => Wait.UntilAsync(condition, description);
+
+    protected static Task Until(Func<bool> condition, string description) => Wait.UntilAsync(condition, description);
+}

@@ -1,0 +1,101 @@
+using AspireElection.Dashboard.Formatting;
+using AspireElection.Dashboard.Watching;
+using AspireElection.History;
+using static AspireElection.Dashboard.Snapshots;
+
+namespace AspireElection.Dashboard;
+
+/// <summary>
+/// Tests how the page reports a leader that appears to have failed, and history that the store has lost.
+/// </summary>
+public sealed class LeaderLivenessTests
+{
+    private static readonly MonitorSnapshot s_healthy = Led("a", 6, "14:03") with
+    {
+        Members = [.. new[] { "a", "b" }.Select(n => new Member("e", new CandidateId(n, n == "a" ? "1" : "2"), Role.Follower, 0, null, 0, FixedClock.Now, FixedClock.Now))],
+        LeaseEndsAt = TimeSpan.TicksPerHour + TimeSpan.TicksPerSecond * 6,
+        LeaseDuration = TimeSpan.FromSeconds(10),
+        RenewedAt = TimeSpan.TicksPerHour - TimeSpan.TicksPerSecond * 4,
+        RenewalInterval = TimeSpan.FromSeconds(5),
+    };
+
+    [Fact]
+    public void Unresponsive_leader_produces_a_warning_with_a_failover_countdown()
+    {
+        Assert.Equal(Condition.Healthy, StatusOf(s_healthy).Condition);
+        var unresponsive = s_healthy with { Liveness = new LeaderLiveness(6, FixedClock.At("14:09:58"), true, FixedClock.At("14:09:59")) };
+        Assert.Equal(
+            (Condition.Warning, "a, the leader of e, is not responding.", "Failover occurs within", FixedClock.At("14:10:06")),
+            (StatusOf(unresponsive).Condition, StatusOf(unresponsive).Headline, StatusOf(unresponsive).CountdownLabel, StatusOf(unresponsive).FailoverBy!.Value));
+        Assert.Equal(("No other candidate is available to take over", null), (StatusOf(unresponsive with { Members = [unresponsive.Members[0]] }).CountdownLabel, StatusOf(unresponsive with { Members = [unresponsive.Members[0]] }).FailoverBy));
+        // The leader has kept renewing for longer than a lease duration, so it is unreachable only from the page.
+        Assert.Equal(
+            ("a, the leader of e, is renewing its lease but not responding to this page.", null),
+            (StatusOf(unresponsive with { Liveness = new LeaderLiveness(6, FixedClock.At("14:09"), true, FixedClock.At("14:09:01")) }).Headline, StatusOf(s_healthy).CountdownLabel));
+        // Probe results from an earlier term are ignored.
+        Assert.Equal(Condition.Healthy, StatusOf(unresponsive with { Liveness = unresponsive.Liveness! with { Term = 5 } }).Condition);
+
+        var expired = StatusOf(unresponsive with { LeaseEndsAt = TimeSpan.TicksPerHour - TimeSpan.TicksPerSecond });
+        Assert.Equal((Condition.Leaderless, "e has had no leader since 14:09:58 UTC: a is not responding."), (expired.Condition, expired.Headline));
+    }
+
+    [Fact]
+    public void Missed_renewal_produces_a_warning()
+    {
+        var late = StatusOf(s_healthy with { RenewalInterval = TimeSpan.FromSeconds(3) });
+        Assert.Equal((Condition.Warning, "a, the leader of e, has missed a renewal."), (late.Condition, late.Headline));
+    }
+
+    [Fact]
+    public void Leader_is_unresponsive_only_after_it_has_responded_and_recovers_on_the_next_response()
+    {
+        var at = FixedClock.Now;
+        Assert.Null(LeaderLiveness.After(null, 6, at, ProbeResult.NoResponse));
+        var responding = LeaderLiveness.After(null, 6, at, ProbeResult.NotLeader);
+        Assert.Null(responding!.UnresponsiveSince);
+        // The probe covers only the node's first election, which may be a different one.
+        Assert.Null(LeaderLiveness.After(responding, 6, at.AddSeconds(1), ProbeResult.NotLeader)!.UnresponsiveSince);
+        var led = LeaderLiveness.After(responding, 6, at, ProbeResult.Leader);
+        var failed = LeaderLiveness.After(LeaderLiveness.After(led, 6, at.AddSeconds(1), ProbeResult.NotLeader), 6, at.AddSeconds(2), ProbeResult.NoResponse);
+        Assert.Equal((at.AddSeconds(1), at.AddSeconds(0.5)), (failed!.UnresponsiveSince!.Value, failed.EndedAt!.Value));
+        Assert.Null(LeaderLiveness.After(failed, 6, at.AddSeconds(3), ProbeResult.Leader)!.UnresponsiveSince);
+        Assert.Equal(failed, LeaderLiveness.After(failed, 7, at.AddSeconds(3), ProbeResult.NoResponse));
+    }
+
+    [Fact]
+    public void History_lost_by_the_store_is_retained_and_marked()
+    {
+        var history = new ObservedHistory();
+        Transition[] before = [Change(5, "a", "14:01"), Change(6, "b", "14:02")];
+        Assert.Equal(before, history.Merge(before));
+        Assert.Equal(0, history.LostUpToTerm);
+        Assert.Equal(before, history.Merge([]));
+        Assert.Equal(6, history.LostUpToTerm);
+        var next = Change(7, "a", "14:03");
+        Assert.Equal([.. before, next], history.Merge([next]));
+        Assert.Equal(6, history.LostUpToTerm);
+
+        // A full log evicts its oldest entries, which does not count as data loss.
+        var full = new ObservedHistory();
+        Transition[] many = [.. Enumerable.Range(1, Transition.Kept / 2 + 1).Select(i => Change(i, "a", "14:01"))];
+        full.Merge(many[..^1]);
+        Assert.Equal(many[1..], full.Merge(many[1..]));
+        Assert.Equal(0, full.LostUpToTerm);
+    }
+
+    [Fact]
+    public void Gap_is_exact_if_the_page_saw_the_previous_leader_stop_responding()
+    {
+        var history = new ObservedHistory();
+        var entry = Change(6, "b", "14:03", 1000, "expired", 5, "a") with { IsAtLeast = true, Steps = [new("silence", 9000), new("grant", 1000)] };
+        history.MarkUnresponsive(5, FixedClock.At("14:02:53"));
+        Assert.Equal((7000.0, false), (history.Merge([entry])[0].LeaderlessMs!.Value, history.Merge([entry])[0].IsAtLeast));
+        // A time outside the recorded bounds indicates clock skew and is ignored.
+        history.MarkUnresponsive(5, FixedClock.At("13:00"));
+        Assert.Equal(entry, history.Merge([entry])[0]);
+        history.MarkResponsive(5);
+        Assert.Equal(entry, history.Merge([entry])[0]);
+    }
+
+    private static StatusSummary StatusOf(MonitorSnapshot snapshot) => StatusSummary.Create(snapshot, new FixedClock());
+}

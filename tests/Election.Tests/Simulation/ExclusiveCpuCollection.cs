@@ -1,0 +1,10 @@
+namespace AspireElection.Tests.Simulation;
+
+/// <summary>
+/// Third-tier tests that saturate the cores or measure time, and therefore must not run beside other tests.
+/// </summary>
+[CollectionDefinition(Name, DisableParallelization = true)]
+public sealed class ExclusiveCpuCollection
+{
+    public const string Name = "exclusive CPU";
+}

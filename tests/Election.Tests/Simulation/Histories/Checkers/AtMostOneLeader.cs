@@ -1,0 +1,79 @@
+namespace AspireElection.Tests.Simulation.Histories;
+
+/// <summary>
+/// At any instant of true time, at most one node considers itself the leader. If the store lost acknowledged state, the
+/// old leader may overlap with the new one until it is notified, and at most until its trust window ends. The exemption
+/// does not apply if the new leader knew that the old term was still live.
+/// </summary>
+internal sealed class AtMostOneLeader(History history) : Checker(history)
+{
+    /// <summary>The guaranteed notification delay on a healthy connection.</summary>
+    private static readonly long s_maxNotificationDelay = TimeSpan.FromMilliseconds(50).Ticks;
+
+    public override void Check()
+    {
+        LeadershipPeriod? first = null;
+        foreach (var node in History.Nodes)
+        {
+            if (node.CurrentPeriod is not { } period || !period.Host.IsRunning)
+                continue;
+            if (first is not null && !IsExempt(first, period))
+            {
+                Fail($"two leaders: node {first.Node.Index} in term {first.Token} and node {period.Node.Index} in term {period.Token}");
+                return;
+            }
+
+            first = period;
+        }
+    }
+
+    private bool IsExempt(LeadershipPeriod first, LeadershipPeriod other)
+    {
+        var (older, newer) = first.GrantedAt < other.GrantedAt ? (first, other) : (other, first);
+        // Even after a data loss, a candidate that knows of a live term must not acquire the lease.
+        if (History.KnownLiveTerms.GetValueOrDefault(newer.Token)?.Contains(older.Token) == true || History.TermsSeenAtDataLoss.Exists(
+            t => t.Host == newer.Host && t.Term == older.Token && t.Until > newer.GrantedAt + s_maxNotificationDelay && t.At + MaxTimeInFlight(newer) < newer.GrantedAt))
+        {
+            return false;
+        }
+
+        foreach (var (at, notified) in History.Plan.WaitsForExpiry ? History.DataLosses : History.StateLosses)
+        {
+            // A term whose file was created before the folder was emptied may be granted afterwards.
+            if (at >= older.GrantedAt - (History.Plan.Kind == StoreKind.Folder ? RoundTrip : 0) && Now <= LatestStepDown(older, newer.GrantedAt, at, notified))
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// The time for a notification, a request and its response. In the file store, each takes several operations.
+    /// </summary>
+    private long RoundTrip => History.Plan.BaseLatency * (History.Plan.Kind == StoreKind.Folder ? 20 : 4);
+
+    /// <summary>
+    /// How long an acquire request can be in flight that was sent before its sender learned of the live term.
+    /// </summary>
+    private long MaxTimeInFlight(LeadershipPeriod period) => period.Node.Connection is { } connection && connection.Conditions.IsHealthy && connection.Conditions.HealthySince + History.Plan.LeaseDuration.Ticks < period.GrantedAt
+        ? RoundTrip
+        : History.Plan.LeaseDuration.Ticks;
+
+    /// <summary>
+    /// The latest time at which the old leader must step down after the store lost acknowledged state.
+    /// </summary>
+    private long LatestStepDown(LeadershipPeriod older, long succeededAt, long lostAt, bool notified)
+    {
+        var trust = History.Plan.LeaseDuration - (History.Plan.Margin ?? History.Plan.LeaseDuration / 10);
+        var trustWindowEnd = lostAt + older.Host.Clock.InTrueTime(trust.Ticks);
+        var connection = older.Node.Connection!;
+        // A delayed message blocks the later ones for at most one lease duration.
+        var isUp = connection.IsConnected && connection.Conditions.IsHealthy && connection.Conditions.HealthySince + History.Plan.LeaseDuration.Ticks < lostAt &&
+            older.Host.RunningSince <= lostAt && (notified || connection.ConnectedSince + History.Plan.LeaseDuration.Ticks < lostAt);
+        if (!isUp)
+            return trustWindowEnd;
+        // A leader that is not notified of the loss itself is notified of the next leader, and then queries the store.
+        var notifiedAt = notified ? Math.Max(lostAt, connection.ConnectedSince) : Math.Max(lostAt, succeededAt) + RoundTrip;
+        return Math.Min(trustWindowEnd, notifiedAt + s_maxNotificationDelay);
+    }
+}

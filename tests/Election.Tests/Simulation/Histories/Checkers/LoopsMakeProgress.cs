@@ -1,0 +1,23 @@
+namespace AspireElection.Tests.Simulation.Histories;
+
+/// <summary>
+/// The loops of a candidate keep iterating while its process runs, regardless of its store and its work.
+/// </summary>
+internal sealed class LoopsMakeProgress(History history) : Checker(history)
+{
+    private long _nextCheckAt;
+
+    public override void Check()
+    {
+        if (Now < _nextCheckAt)
+            return;
+        var lease = History.Plan.LeaseDuration;
+        _nextCheckAt = Now + lease.Ticks;
+        var limit = lease * 4 + TimeSpan.FromSeconds(3) + History.Plan.DrainLimit;
+        foreach (var node in History.Nodes)
+        {
+            if (node is { IsParticipating: true, Host: { IsRunning: true } host } && Now - Math.Max(host.RunningSince, node.StartedAt) > limit.Ticks * 2 && node.Candidate!.TimeSinceLastLoop > limit)
+                Fail($"the loops of node {node.Index} have been stalled for {node.Candidate.TimeSinceLastLoop}");
+        }
+    }
+}

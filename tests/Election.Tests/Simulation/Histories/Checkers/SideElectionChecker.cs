@@ -1,0 +1,103 @@
+namespace AspireElection.Tests.Simulation.Histories;
+
+/// <summary>
+/// Checks the additional (side) elections of processes that share sessions. Each has at most one leader unless the
+/// store lost its state, its tokens increase, and eventually its highest-priority candidate leads and all of its
+/// candidates agree.
+/// </summary>
+internal sealed class SideElectionChecker(History history) : Checker(history)
+{
+    private readonly Dictionary<string, List<long>> _stateLosses = [];
+    private readonly Dictionary<(string Election, long Token), long> _grantedAt = [];
+    private readonly Dictionary<string, long> _highest = [];
+
+    private IEnumerable<SideNode> AllCandidates => History.Nodes.SelectMany(n => n.Sides);
+
+    public void OnSideGranted(string election, long token)
+    {
+        History.Log.Note($"granted {token} of {election}");
+        _grantedAt[(election, token)] = Now;
+    }
+
+    /// <summary>
+    /// Records that the store lost acknowledged state of one election, or of all if the name is null.
+    /// </summary>
+    public void OnStateLost(string? election)
+    {
+        foreach (var one in History.Elections.Where(e => election is null || e == election))
+        {
+            History.Log.Note($"the store lost acknowledged state of {one}");
+            if (!_stateLosses.TryGetValue(one, out var losses))
+                _stateLosses[one] = losses = [];
+            losses.Add(Now);
+        }
+    }
+
+    public void OnSideLeadershipStarted(SideNode node, Leadership held)
+    {
+        History.Log.Note($"node {node.Node.Index} leads {node.Election} in term {held.Token}");
+        var highest = _highest.GetValueOrDefault(node.Election);
+        if (held.Token <= highest && !IsExempt(node, held.Token, long.MinValue))
+            Fail($"node {node.Node.Index} leads {node.Election} with token {held.Token} after a leader with token {highest}");
+        _highest[node.Election] = Math.Max(highest, held.Token);
+    }
+
+    public override void Check()
+    {
+        foreach (var election in History.Elections)
+        {
+            SideNode? one = null;
+            foreach (var node in History.Nodes)
+            {
+                if (node.FindSide(election) is not { Held: not null, Host.IsRunning: true } side)
+                    continue;
+                if (one is not null && !AreExempt(one, side))
+                    Fail($"two leaders in {election}: node {one.Node.Index} in term {one.Held!.Token} and node {node.Index} in term {side.Held.Token}");
+                one = side;
+            }
+        }
+    }
+
+    public override string? PendingCondition()
+    {
+        foreach (var election in History.Elections.Skip(1))
+        {
+            if (FindDisagreement([.. AllCandidates.Where(s => s.Election == election && s.Node.IsParticipating)]) is { } problem)
+                return $"in {election}, {problem}";
+        }
+
+        return null;
+    }
+
+    public override void Finish()
+    {
+        if (PendingCondition() is { } problem)
+            Fail($"{(Now - History.Plan.FaultsEndAt) / 1e7:0.0} s after the last fault, {problem}");
+    }
+
+    private static string? FindDisagreement(List<SideNode> participants)
+    {
+        if (participants.Count == 0)
+            return null;
+        if (participants.Where(s => s.Held is not null).ToList() is not [var leader])
+            return $"{participants.Count(s => s.Held is not null)} nodes lead";
+        if (participants.Find(s => s.Priority > leader.Priority) is { } better)
+            return $"node {leader.Node.Index} leads with priority {leader.Priority}, but node {better.Node.Index} has {better.Priority}";
+        return participants.Find(s => s.Candidate.Leader?.Term != leader.Held!.Token) is { } outdated
+            ? $"node {outdated.Node.Index} sees term {outdated.Candidate.Leader?.Term}, but node {leader.Node.Index} leads in term {leader.Held!.Token}"
+            : null;
+    }
+
+    private bool AreExempt(SideNode one, SideNode other)
+    {
+        var (first, second) = (GrantedAt(one.Election, one.Held!.Token), GrantedAt(other.Election, other.Held!.Token));
+        var old = first < second ? one : other;
+        var trust = History.Plan.LeaseDuration - (History.Plan.Margin ?? History.Plan.LeaseDuration / 10);
+        return IsExempt(old, old.Held!.Token, Now - old.Host.Clock.InTrueTime(trust.Ticks));
+    }
+
+    private bool IsExempt(SideNode node, long token, long notBefore) => _stateLosses.TryGetValue(node.Election, out var losses) &&
+        losses.Exists(at => at >= GrantedAt(node.Election, token) && at >= notBefore);
+
+    private long GrantedAt(string election, long token) => _grantedAt.GetValueOrDefault((election, token), Now);
+}

@@ -1,0 +1,24 @@
+namespace AspireElection.Tests.Simulation.Histories;
+
+/// <summary>One leadership as the simulation observed it, in true time.</summary>
+internal sealed class LeadershipPeriod(Node node, Leadership leadership, long startedAt)
+{
+    public Node Node => node;
+
+    public Host Host { get; } = node.Host!;
+
+    public Leadership Leadership => leadership;
+
+    public long Token => leadership.Token;
+
+    public long StartedAt => startedAt;
+
+    /// <summary>
+    /// When the store granted the lease. It is kept here because a store without a clock may reuse a token after a data
+    /// loss.
+    /// </summary>
+    public long GrantedAt { get; init; }
+
+    /// <summary>When the node was first observed to have stepped down, or null while it leads.</summary>
+    public long? EndedAt { get; set; }
+}

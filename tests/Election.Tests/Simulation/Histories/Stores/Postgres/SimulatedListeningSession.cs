@@ -1,0 +1,59 @@
+using AspireElection.Stores.Postgres;
+using AspireElection.Timing;
+using Npgsql;
+
+namespace AspireElection.Tests.Simulation.Histories;
+
+/// <summary>The client side of the session that listens for notifications.</summary>
+internal sealed class SimulatedListeningSession(SessionClient client, SessionServer server) : IListeningSession
+{
+    private (Action<string> Changed, Action<string> Free)? _listeners;
+    private WakeSignal? _idle;
+
+    public Task OpenAsync(Action<string> onChanged, Action<string> onReleased, CancellationToken cancellationToken)
+    {
+        _listeners = (onChanged, onReleased);
+        return client.RequestWithTimeoutAsync<bool>("listen", responder => responder.Respond(client.IsListening = true), RequestTimeout.Max, cancellationToken);
+    }
+
+    public async Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken)
+    {
+        // Hash table order is not deterministic, so a seed would not replay.
+        elections.Sort(StringComparer.Ordinal);
+        var leases = await client.RequestWithTimeoutAsync<List<(TermRow? Row, bool IsHeld)>>(
+            "poll", responder => responder.Respond(elections.ConvertAll(server.ReadLease)), RequestTimeout.Max, cancellationToken);
+        return [.. elections.Zip(leases, (election, lease) => new LeaseSnapshot(election, SightingOf(lease.Row, lease.IsHeld), lease.Row?.LeaseDuration))];
+    }
+
+    public async Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until)
+    {
+        _idle = wakeSignal;
+        if (_listeners is not null)
+            await wakeSignal.WaitUntilAsync(until);
+        _idle = null;
+        return _listeners is null ? new NpgsqlException("the listening connection broke") : null;
+    }
+
+    public void OnNotification(string election, bool isFree)
+    {
+        (isFree ? _listeners?.Free : _listeners?.Changed)?.Invoke(election);
+        _idle?.Set();
+    }
+
+    public void End()
+    {
+        _listeners = null;
+        _idle?.Set();
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        End();
+        return ValueTask.CompletedTask;
+    }
+
+    private Sighting SightingOf(TermRow? row, bool isHeld) => new(
+        isHeld && row is { OnReleased: false } ? new Leader(row.Id.NodeId, row.Id.Incarnation, row.Address, row.Token, row.Since) : null,
+        client.Owner.Host.Clock.After(row?.LeaseDuration ?? TimeSpan.Zero),
+        row?.OnReleased ?? false);
+}

@@ -1,0 +1,65 @@
+using System.Diagnostics;
+using System.Reflection;
+using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Simulation;
+
+namespace AspireElection.Tests.Stores.Quorum.Histories;
+
+/// <summary>Validates the history checkers by mutation testing: each mutant of the protocol must be detected.</summary>
+[FullTier]
+[Collection(ExclusiveCpuCollection.Name)]
+public sealed class RaftMutantTests(ITestOutputHelper output)
+{
+    /// <summary>The maximum number of histories per mutant. The search stops at the first failure.</summary>
+    private const int MaxHistories = 20_000;
+
+    // The limit is generous because the slowest mutants take twenty times longer on a busy machine.
+    private const double SecondsPerMutant = 300;
+
+    [Fact]
+    public void Every_mutant_of_the_protocol_is_detected() => MistakeHunt.Catch(output, RaftMistakes.All, Search);
+
+    /// <summary>
+    /// Runs inside the mutated assemblies. Returns the first failure as <c>checker|seed|message</c>, or null.
+    /// </summary>
+    public static string? FirstFailure(int count, double seconds)
+    {
+        var watch = Stopwatch.StartNew();
+        for (var seed = 1ul; seed <= (ulong)count && watch.Elapsed.TotalSeconds < seconds; seed++)
+        {
+            var failure = RaftHistoriesTests.RunAndCatch(new RaftHistory(new RaftPlan(seed)));
+            if (failure is not null)
+                return $"{(failure as RaftFailure)?.Checker ?? failure.GetType().Name}|{seed}|{failure.Message.ReplaceLineEndings(" ")}";
+        }
+
+        return null;
+    }
+
+    /// <summary>Searches for a failure. The unmutated code must pass both the histories and all scenarios.</summary>
+    private static string? Search(MistakenWorld world, Mistake mutant)
+    {
+        if (mutant == Mistake.None)
+            return TryHistories(world, 100) ?? RaftMistakes.Scenarios.Values.Select(s => TryScenario(world, s)).FirstOrDefault(f => f is not null);
+        return RaftMistakes.Scenarios.TryGetValue(mutant.Name, out var scenario) ? TryScenario(world, scenario) : TryHistories(world, MaxHistories);
+    }
+
+    private static string? TryHistories(MistakenWorld world, int histories)
+    {
+        var firstFailure = world.Copy(typeof(RaftMutantTests)).GetMethod(nameof(FirstFailure), BindingFlags.Static | BindingFlags.Public)!;
+        return (string?)firstFailure.Invoke(null, [histories, SecondsPerMutant]);
+    }
+
+    private static string? TryScenario(MistakenWorld world, (Type Tests, string Fact) scenario)
+    {
+        var tests = world.Copy(scenario.Tests);
+        try
+        {
+            tests.GetMethod(scenario.Fact)!.Invoke(Activator.CreateInstance(tests), null);
+            return null;
+        }
+        catch (TargetInvocationException exception)
+        {
+            return $"{scenario.Tests.Name}.{scenario.Fact}|-|{exception.InnerException!.Message.ReplaceLineEndings(" ")}";
+        }
+    }
+}

@@ -1,8 +1,0 @@
-namespace AspireElection.Faults;
-
-/// <summary>Tests that measure or saturate the machine, and therefore run with no other tests.</summary>
-[CollectionDefinition(Name, DisableParallelization = true)]
-public sealed class FaultTestsAlone
-{
-    public const string Name = "alone";
-}

@@ -1,0 +1,25 @@
+using AspireElection.Stores.Files;
+using AspireElection.Timing;
+
+namespace AspireElection.Faults.Harness;
+
+/// <summary>A temporary folder. The register is a log in the election's ledger.</summary>
+internal sealed class FileTestbed : LedgerTestbed
+{
+    public string Folder { get; } = Directory.CreateTempSubdirectory("election-faults-").FullName;
+
+    public override string Store => "file";
+
+    public override string Flags => $"--lock-dir \"{Folder}\"";
+
+    public override IEnumerable<string> Variables(int port) => [];
+
+    public override Task<IElectionStore> OpenStoreAsync() =>
+        Task.FromResult<IElectionStore>(new FileStore(Folder, BootClock.Instance));
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        Directory.Delete(Folder, recursive: true);
+    }
+}

@@ -1,0 +1,31 @@
+using AspireElection.ServiceDefaults.Stores;
+using AspireElection.Stores.Quorum;
+using AspireElection.Timing;
+
+namespace AspireElection.Faults.Harness;
+
+/// <summary>The nodes themselves form the store. The register is a log in their ledger.</summary>
+internal sealed class QuorumTestbed(int peers) : LedgerTestbed
+{
+    private const string Key = "the key of the faults";
+
+    private readonly Dictionary<string, Uri> _peers = Enumerable.Range(1, peers)
+        .ToDictionary(n => $"n{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
+
+    public string Folder { get; } = Directory.CreateTempSubdirectory("election-faults-").FullName;
+
+    public override string Store => "quorum";
+
+    public override string Flags => $"--data-dir \"{Folder}\" --peers {string.Join(',', _peers.Select(p => $"{p.Key}={p.Value.GetLeftPart(UriPartial.Authority)}"))}";
+
+    public override IEnumerable<string> Variables(int port) => [$"ELECTION_CLUSTER_KEY={Key}"];
+
+    public override Task<IElectionStore> OpenStoreAsync() =>
+        Task.FromResult<IElectionStore>(new ReadOnlyQuorumStore(new QuorumClient(_peers, [], Key, BootClock.Instance)));
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        Directory.Delete(Folder, recursive: true);
+    }
+}

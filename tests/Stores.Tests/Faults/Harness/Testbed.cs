@@ -1,0 +1,70 @@
+using AspireElection.Stores.Tests.Servers;
+
+namespace AspireElection.Faults.Harness;
+
+/// <summary>The store that hosts the election under test, together with the fenced register.</summary>
+internal abstract class Testbed : IAsyncDisposable
+{
+    public const string Election = "faults";
+
+    /// <summary>Redis with failover on disconnect.</summary>
+    public const string RedisWithFailoverOnDisconnect = "redis, FailoverOnDisconnect=true";
+
+    /// <summary>A Redis primary and a replica that Sentinel monitors.</summary>
+    public const string Sentinel = "redis with Sentinel";
+
+    /// <summary>The name of the store, as passed to <c>--store</c>.</summary>
+    public abstract string Store { get; }
+
+    /// <summary>The store's server, or null if it has none.</summary>
+    public virtual IFaultableServer? Server => null;
+
+    /// <summary>Whether failover starts as soon as the server sees the leader's connection close.</summary>
+    public virtual bool FailsOverOnDisconnect => false;
+
+    /// <summary>Whether a successor waits one lease duration after the server has ended the leader's session.</summary>
+    public virtual bool WaitsForExpiry => false;
+
+    /// <summary>Whether there is a database for the worker's migration job.</summary>
+    public virtual bool HasMigrations => false;
+
+    /// <param name="store">
+    /// A value of <see cref="Store"/>, or the name of a variant such as <see cref="Sentinel"/>.
+    /// </param>
+    /// <param name="nodes">The number of nodes in the cluster.</param>
+    public static Testbed Create(string store, int nodes = 3) => store switch
+    {
+        "redis" => new RedisTestbed(),
+        RedisWithFailoverOnDisconnect => new RedisTestbed(failoverOnDisconnect: true),
+        Sentinel => new SentinelTestbed(),
+        "postgres" => new PostgresTestbed(),
+        PostgresTestbed.WithoutFailoverOnDisconnect => new PostgresTestbed(failoverOnDisconnect: false),
+        "etcd" => new EtcdTestbed(),
+        "kubernetes" => new KubernetesTestbed(),
+        "file" => new FileTestbed(),
+        "quorum" => new QuorumTestbed(nodes),
+        _ => throw new ArgumentException($"There is no testbed for the store '{store}'.", nameof(store)),
+    };
+
+    public abstract Task StartAsync();
+
+    /// <summary>Additional command-line flags for each node.</summary>
+    public virtual string Flags => string.Empty;
+
+    /// <summary>
+    /// Returns the environment variables (<c>NAME=value</c>) of a node that reaches its server on the given port, which
+    /// is 0 if there is no server.
+    /// </summary>
+    public abstract IEnumerable<string> Variables(int port);
+
+    /// <summary>Reads the latest tokens written to the register, oldest first.</summary>
+    public abstract Task<IReadOnlyList<long>> ReadRegisterAsync();
+
+    /// <summary>Whether an exception from reading the register means that its server is unavailable.</summary>
+    public abstract bool IsUnavailable(Exception exception);
+
+    /// <summary>Opens a store client for the test's own reads.</summary>
+    public abstract Task<IElectionStore> OpenStoreAsync();
+
+    public abstract ValueTask DisposeAsync();
+}

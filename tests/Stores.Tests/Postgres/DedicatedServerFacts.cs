@@ -1,0 +1,15 @@
+using AspireElection.Stores.Tests.Servers;
+
+namespace AspireElection.Stores.Tests.Postgres;
+
+/// <summary>Base class for tests that inject server faults. Each test gets a dedicated server.</summary>
+public abstract class DedicatedServerFacts() : PostgresFacts(new PostgresServer())
+{
+    public override async ValueTask InitializeAsync() => await Server.StartAsync();
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        await Server.DisposeAsync();
+    }
+}
